@@ -3,13 +3,13 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Backends;
 
-/// <summary>Creates the failure for a lock that somebody else holds.</summary>
+/// <summary>Creates the exception for a lock that another caller holds.</summary>
 internal static class Conflicts
 {
     public static FailedException Of(LockRequest request) => new(
         ExitCodes.Conflict,
         "conflict",
         request.Wait == TimeSpan.Zero
-            ? $"lock '{request.Name}' is held by somebody else."
-            : $"lock '{request.Name}' is held by somebody else; waited {DurationText.Rounded(request.Wait)} for it.");
+            ? $"lock '{request.Name}' is held by another caller."
+            : $"lock '{request.Name}' is held by another caller; waited {DurationText.Rounded(request.Wait)} for it.");
 }

@@ -3,7 +3,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Backends;
 
-/// <summary>The steps of <see cref="IJobRecords"/>, for a lease that is known by its handle. Each can be repeated.</summary>
+/// <summary>Provides the operations of <see cref="IJobRecords"/> for a detached lease. All of them are idempotent.</summary>
 internal interface IJobBackend
 {
     Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);

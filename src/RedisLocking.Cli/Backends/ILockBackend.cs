@@ -1,46 +1,46 @@
 namespace RedisLocking.Cli.Backends;
 
 /// <summary>
-/// The store of the locks: Redis, or the lock service. A lease belongs to its handle and not to a process, so one run of redislock
-/// can take a lock and another can renew and release it.
+/// Provides access to locks, in Redis or through the lock service. Leases are detached, so one invocation of redislock can acquire a lock, and another can
+/// renew and release it.
 /// </summary>
 /// <remarks>
-/// All methods throw <see cref="LockUnavailableException"/> if the store does not answer, and
-/// <see cref="Output.FailedException"/> if it refuses the caller.
+/// All methods throw <see cref="LockUnavailableException"/> if the store doesn't respond, and <see cref="Output.FailedException"/> if it rejects the
+/// request.
 /// </remarks>
 internal interface ILockBackend : IAsyncDisposable
 {
     IJobBackend Jobs { get; }
 
-    /// <summary>Takes a lock. Returns null if somebody else held it for the whole wait.</summary>
-    /// <exception cref="OperationCanceledException">The wait was cancelled. A lock that was granted at the same moment is released, or ends by its TTL.</exception>
+    /// <summary>Acquires a lock. Returns null if another caller held it for the entire wait.</summary>
+    /// <exception cref="OperationCanceledException">The wait was canceled. A lease that was acquired concurrently is released or expires.</exception>
     Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Renews the lease. Returns false if it has ended.</summary>
+    /// <summary>Renews the lease. Returns false if it's no longer valid.</summary>
     Task<bool> RenewAsync(string handle, CancellationToken cancellationToken);
 
-    /// <summary>Returns the lease and its remaining time. Null if it has ended.</summary>
+    /// <summary>Returns the lease and its remaining time, or null if it's no longer valid.</summary>
     Task<LeaseSeen?> FindAsync(string handle, CancellationToken cancellationToken);
 
-    /// <summary>Ends the lease. Returns false if it had already ended.</summary>
+    /// <summary>Releases the lease. Returns false if it was no longer valid.</summary>
     Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken);
 
-    /// <summary>The held locks whose names begin with the prefix. A lock may be returned twice if others change at the same time.</summary>
+    /// <summary>Lists the held locks whose names start with the prefix. A lock can be returned twice if other locks change concurrently.</summary>
     IAsyncEnumerable<LockSeen> ListAsync(string prefix, CancellationToken cancellationToken);
 
-    /// <summary>The callers that hold locks and wait for one whose name begins with the prefix, the longest wait first.</summary>
+    /// <summary>Lists the callers that hold locks and wait for a lock whose name starts with the prefix, longest wait first.</summary>
     Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken);
 
-    /// <summary>Follows the events of these locks until it is cancelled.</summary>
-    /// <param name="prefix">The beginning of the names.</param>
-    /// <param name="interval">How often to read the locks, if the store does not send events.</param>
-    /// <param name="cancellationToken">Ends the stream.</param>
+    /// <summary>Streams lock events until the operation is canceled.</summary>
+    /// <param name="prefix">The prefix of the lock names.</param>
+    /// <param name="interval">The polling interval, if the store doesn't send events.</param>
+    /// <param name="cancellationToken">Cancels the stream.</param>
     IAsyncEnumerable<EventSeen> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken);
 
-    /// <summary>The holders and waiters of a lock. Null if there are none.</summary>
+    /// <summary>Returns the holders and waiters of a lock, or null if there are none.</summary>
     Task<LockSeen?> FindLockAsync(LockName name, CancellationToken cancellationToken);
 
-    /// <summary>Takes the lock away from all of its holders. Returns null if it had none, or if the given lease does not hold it.</summary>
+    /// <summary>Force-releases a lock. Returns null if it has no holder, or if the given lease doesn't hold it.</summary>
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease that must hold the lock, so that the next holder does not lose it. Null allows any holder.</param>
     /// <param name="cancellationToken">Cancels the call.</param>

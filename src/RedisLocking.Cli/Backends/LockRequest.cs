@@ -1,29 +1,30 @@
 namespace RedisLocking.Cli.Backends;
 
-/// <summary>The lock that the command line requests.</summary>
+/// <summary>Represents the lock that the command line requests.</summary>
 /// <param name="Name">The lock.</param>
 /// <param name="Ttl">How long a lease lasts without a renewal.</param>
 /// <param name="Wait">How long to wait for the lock. <see cref="Timeout.InfiniteTimeSpan"/> waits until it is free.</param>
 /// <param name="Owner">The label that <c>list</c> shows.</param>
-/// <param name="Kind">How the lock is taken.</param>
+/// <param name="Kind">The mode in which the lock is acquired.</param>
 /// <param name="Permits">The number of permits of a semaphore.</param>
 /// <param name="Value">The value that the leader of an election publishes.</param>
-internal sealed record LockRequest(LockName Name, TimeSpan Ttl, TimeSpan Wait, string Owner, RequestKind Kind = RequestKind.Exclusive, int Permits = 1, string? Value = null)
+internal sealed record LockRequest(
+    LockName Name, TimeSpan Ttl, TimeSpan Wait, string Owner, RequestKind Kind = RequestKind.Exclusive, int Permits = 1, string? Value = null)
 {
-    /// <summary>How long after its grant a released lock stays taken.</summary>
+    /// <summary>Gets the time after acquisition for which the lock remains held, even if it's released.</summary>
     public TimeSpan MinHold { get; init; }
 
-    /// <summary>Whether a long outage of the lock service ends the wait, although time is left.</summary>
+    /// <summary>Gets a value indicating whether a long outage of the lock service fails the wait, even if time remains.</summary>
     public bool EndsAtLongOutage { get; init; }
 
-    /// <summary>The lease, for messages.</summary>
+    /// <summary>Gets a description of the lease, for messages.</summary>
     public string Held => Kind == RequestKind.Leader ? $"the leadership of election '{Name}'" : $"the lease of lock '{Name}'";
 }
 
-/// <summary>How a lock is taken.</summary>
+/// <summary>Specifies the mode in which a lock is acquired.</summary>
 internal enum RequestKind
 {
-    /// <summary>As the only holder.</summary>
+    /// <summary>As the only holder of a mutex.</summary>
     Exclusive,
 
     /// <summary>Together with other readers.</summary>
@@ -32,9 +33,9 @@ internal enum RequestKind
     /// <summary>As the only writer, without readers.</summary>
     Write,
 
-    /// <summary>One of several permits.</summary>
+    /// <summary>As the holder of one permit of a semaphore.</summary>
     Permit,
 
-    /// <summary>The leadership of an election.</summary>
+    /// <summary>As the leader of an election.</summary>
     Leader,
 }

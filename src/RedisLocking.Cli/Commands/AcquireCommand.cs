@@ -4,14 +4,14 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock acquire --key K</c>: takes a lease that outlives this process.</summary>
+/// <summary>Implements <c>redislock acquire --key K</c>, which acquires a lease that outlives this process.</summary>
 internal sealed class AcquireCommand
 {
     private readonly LockOptions _lock = new();
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("acquire", "Takes a lock and prints the handle of its lease, for renew and release");
+        var command = new Command("acquire", "Acquires a lock and prints the lease handle for renew and release");
         foreach (var option in _lock.Options)
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => AcquireAsync(_lock.Read(parsed), backend, report, host.Clock));
@@ -27,7 +27,8 @@ internal sealed class AcquireCommand
         {
             await ShortTtl.RefuseAsync(backend, request, clock).ConfigureAwait(false);
             var grant = await backend.AcquireAsync(request, interruption.Token).ConfigureAwait(false) ?? throw Conflicts.Of(request);
-            report.Result(new LeaseGranted(grant.Handle, grant.Name.Value, grant.Token, grant.Ttl.TotalSeconds), CommandJson.Default.LeaseGranted, () => grant.Handle);
+            var result = new LeaseGranted(grant.Handle, grant.Name.Value, grant.Token, grant.Ttl.TotalSeconds);
+            report.Result(result, CommandJson.Default.LeaseGranted, () => grant.Handle);
             return ExitCodes.Done;
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)

@@ -5,7 +5,7 @@ using Spectre.Console;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock bench</c>: measures the store, and recommends a TTL.</summary>
+/// <summary>Implements <c>redislock bench</c>, which measures the latency of the store and recommends a TTL.</summary>
 internal sealed class BenchCommand
 {
     private static readonly TimeSpan DefaultLength = TimeSpan.FromSeconds(10);
@@ -15,12 +15,12 @@ internal sealed class BenchCommand
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("bench", "Measures the round trip and the hand-off of your Redis, and recommends a TTL") { _for };
+        var command = new Command("bench", "Measures the round-trip and handoff latency of your Redis server, and recommends a TTL") { _for };
         host.SetAction(command, async (parsed, one, report) =>
         {
             var length = HoldOptions.Duration(parsed, _for, DefaultLength);
             if (length > LongestLength)
-                throw FailedException.Usage($"--for is at most 10m; '{parsed.GetValue(_for)}' is more.");
+                throw FailedException.Usage($"--for must be at most 10m, but is '{parsed.GetValue(_for)}'.");
             var other = host.Connection.Open(parsed, report, host.Clock);
             await using (other.ConfigureAwait(false))
                 return await MeasureAsync(new Bench(one, other, host.Clock), length, report).ConfigureAwait(false);

@@ -4,10 +4,14 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>What all commands share: the connection, the report, and the handling of failures.</summary>
+/// <summary>Provides what all commands share: the connection, the output and the error handling.</summary>
 internal sealed class CommandHost(TimeProvider clock)
 {
-    private readonly Option<bool> _json = new("--json") { Description = "Results as JSON on standard output, failures as JSON on standard error", Recursive = true };
+    private readonly Option<bool> _json = new("--json")
+    {
+        Description = "Write results to standard output and errors to standard error as JSON",
+        Recursive = true,
+    };
 
     public Connection Connection { get; } = new();
 
@@ -17,7 +21,7 @@ internal sealed class CommandHost(TimeProvider clock)
 
     public Report ReportFor(ParseResult parsed) => new(parsed.GetValue(_json), Console.Out, Console.Error);
 
-    /// <summary>Sets the action of a command. It gets the store that the options name.</summary>
+    /// <summary>Sets the action of a command. The action receives the backend that the options specify.</summary>
     public void SetAction(Command command, Func<ParseResult, ILockBackend, Report, Task<int>> act) => SetAction(command, async (parsed, report) =>
     {
         var backend = Connection.Open(parsed, report, clock);
@@ -25,7 +29,7 @@ internal sealed class CommandHost(TimeProvider clock)
             return await act(parsed, backend, report).ConfigureAwait(false);
     });
 
-    /// <summary>Same, for a command that connects by itself.</summary>
+    /// <summary>Sets the action of a command that manages its connection itself.</summary>
     public void SetAction(Command command, Func<ParseResult, Report, Task<int>> act) => command.SetAction(async (parsed, _) =>
     {
         var report = ReportFor(parsed);

@@ -3,10 +3,10 @@ using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>The output of <c>acquire --json</c>.</summary>
+/// <summary>Represents the output of <c>acquire --json</c>.</summary>
 internal sealed record LeaseGranted(string Lease, string Name, long Token, double ExpiresIn);
 
-/// <summary>The output of <c>release --json</c>.</summary>
+/// <summary>Represents the output of <c>release --json</c>.</summary>
 internal sealed record LeaseReleased(bool Released);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

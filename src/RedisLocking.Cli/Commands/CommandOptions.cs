@@ -8,13 +8,13 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>The options for the command that runs under a lease, and for the time that it has to end.</summary>
-/// <param name="example">An example, for the message if the command is missing.</param>
+/// <summary>Defines the options for the command that runs under a lease, and for its grace period.</summary>
+/// <param name="example">An example for the error message if the command is missing.</param>
 internal sealed class CommandOptions(string example)
 {
     private readonly Option<string> _grace = new("--grace")
     {
-        Description = "How long the command has between TERM and KILL when the lease is lost: at most half of the TTL (default: a third of it, at most 10s)",
+        Description = "The time between TERM and KILL when the lease is lost: at most half of the TTL (default: a third of the TTL, at most 10s)",
         HelpName = "duration",
     };
 
@@ -29,9 +29,10 @@ internal sealed class CommandOptions(string example)
 
     public Argument Argument => _command;
 
-    /// <summary>The command as it was typed. Empty if it is missing.</summary>
+    /// <summary>Returns the command and its arguments as they were typed, or an empty array if the command is missing.</summary>
     public string[] Words(ParseResult parsed) => parsed.GetValue(_command) ?? [];
 
+    /// <summary>Reads the command, its lock and the timing of its lease.</summary>
     /// <exception cref="FailedException">The command is missing or cannot be found, or a value is out of range.</exception>
     [UnsupportedOSPlatform("windows")]
     public RunRequest Read(ParseResult parsed, Func<ParseResult, LockRequest> readLock)
@@ -44,13 +45,15 @@ internal sealed class CommandOptions(string example)
         if (grace > LeaseTimes.LongestGrace(request.Ttl))
         {
             throw FailedException.Usage(
-                $"--grace is at most half of the TTL, {DurationText.Format(LeaseTimes.LongestGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}; '{parsed.GetValue(_grace)}' is more: "
-                + "the command must have ended before somebody else can get the lock.");
+                $"--grace must be at most half of the TTL, {DurationText.Format(LeaseTimes.LongestGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}, "
+                + $"but is '{parsed.GetValue(_grace)}'. "
+                + "The command must exit before another caller can acquire the lock.");
         }
 
         return new RunRequest(request, new LeaseTimes(request.Ttl, grace), CommandLine.Find(words));
     }
 
-    /// <summary>The failure on Windows, where no command can run under a lease.</summary>
-    public static FailedException WindowsHasNot(string command) => FailedException.Usage($"{command} needs signals and process groups, which Windows does not have. Use acquire, renew and release.");
+    /// <summary>Creates the exception for Windows, where commands can't run under a lease.</summary>
+    public static FailedException WindowsHasNot(string command) =>
+        FailedException.Usage($"{command} needs signals and process groups, which Windows does not have. Use acquire, renew and release.");
 }

@@ -4,17 +4,17 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock completions bash|zsh</c>.</summary>
+/// <summary>Implements <c>redislock completions bash|zsh</c>, which prints a shell completion script.</summary>
 internal static class CompletionsCommand
 {
-    // zsh can run the completions of bash.
+    // zsh can run bash completions after this preamble.
     private const string ForZsh = "autoload -U +X compinit && compinit -u\nautoload -U +X bashcompinit && bashcompinit\n";
 
     public static Command Create(CommandHost host)
     {
         var shell = new Argument<string>("shell") { Description = "bash or zsh", HelpName = "bash|zsh" };
         shell.CompletionSources.Add("bash", "zsh");
-        var command = new Command("completions", "Prints a script that completes redislock's command lines") { shell };
+        var command = new Command("completions", "Prints a shell completion script for redislock") { shell };
         command.SetAction(parsed =>
         {
             var script = BashScript.Of((RootCommand)parsed.RootCommandResult.Command);
@@ -27,7 +27,7 @@ internal static class CompletionsCommand
                     Console.Out.Write(ForZsh + script);
                     return ExitCodes.Done;
                 case var other:
-                    return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"completions are for bash and zsh, not for '{other}'.")));
+                    return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"completions supports bash and zsh, but not '{other}'.")));
             }
         });
         return command.WithExamples("source <(redislock completions bash)    # in ~/.bashrc", "source <(redislock completions zsh)     # in ~/.zshrc");

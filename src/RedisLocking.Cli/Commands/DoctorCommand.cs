@@ -6,25 +6,29 @@ using Status = RedisLocking.Cli.Doctor.Status;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock doctor</c>: says whether a Redis is fit for locks, and what to change.</summary>
+/// <summary>Implements <c>redislock doctor</c>, which checks whether a Redis server is suitable for locks and recommends changes.</summary>
 internal sealed class DoctorCommand
 {
     private const string DefaultStorePrefix = "store";
 
     private readonly Option<string> _storePrefix = new("--store-prefix")
     {
-        Description = $"The prefix of your versioned values. They are tried below it (default: {DefaultStorePrefix})",
+        Description = $"The key prefix of your versioned values. The checks use keys below it (default: {DefaultStorePrefix})",
         HelpName = "prefix",
     };
 
-    private readonly Option<bool> _strict = new("--strict") { Description = $"Also end with {ExitCodes.Unfit} if a check is a warning or unknown" };
+    private readonly Option<bool> _strict = new("--strict")
+    {
+        Description = $"Also exit with {ExitCodes.Unfit} if the status of a check is warning or unknown",
+    };
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("doctor", "Tries each feature on your Redis, checks its settings, and says what to change") { _storePrefix, _strict };
+        var command = new Command("doctor", "Tests each feature on your Redis server, checks its settings, and recommends changes") { _storePrefix, _strict };
         host.SetAction(command, async (parsed, report) =>
         {
-            await using var examination = new Examination(host.Connection.RedisOptions(parsed), parsed.GetValue(_storePrefix) ?? DefaultStorePrefix, host.Clock);
+            var redisOptions = host.Connection.RedisOptions(parsed);
+            await using var examination = new Examination(redisOptions, parsed.GetValue(_storePrefix) ?? DefaultStorePrefix, host.Clock);
             using var interruption = new Interruption();
             try
             {
@@ -32,9 +36,10 @@ internal sealed class DoctorCommand
                     ? await AnsiConsole.Status().StartAsync("examining…", _ => examination.RunAsync(interruption.Token))
                     : await examination.RunAsync(interruption.Token);
                 Show(diagnosis, report);
-                return interruption.Token.IsCancellationRequested ? interruption.ExitCode
-                    : diagnosis.Status >= (parsed.GetValue(_strict) ? Status.Unknown : Status.Failed) ? ExitCodes.Unfit
-                    : ExitCodes.Done;
+                if (interruption.Token.IsCancellationRequested)
+                    return interruption.ExitCode;
+                var failureThreshold = parsed.GetValue(_strict) ? Status.Unknown : Status.Failed;
+                return diagnosis.Status >= failureThreshold ? ExitCodes.Unfit : ExitCodes.Done;
             }
             catch (Exception) when (interruption.Token.IsCancellationRequested)
             {

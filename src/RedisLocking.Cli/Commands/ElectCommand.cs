@@ -6,20 +6,35 @@ using RedisLocking.Cli.Running;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock elect --name N -- command</c>.</summary>
+/// <summary>Implements <c>redislock elect --name N -- command</c>, which runs a command while this process is the leader.</summary>
 internal sealed class ElectCommand
 {
     public const string Name = "elect";
 
-    private readonly Option<string> _name = new("--name", "-n") { Description = "The election's name: 1 to 1,024 bytes, any characters", HelpName = "name", Required = true };
-    private readonly Option<string> _value = new("--value") { Description = "The value that the leader publishes, such as its address: up to 64 KB (default: this machine's name)", HelpName = "text" };
-    private readonly Option<bool> _once = new("--once") { Description = "End with 76 when the leadership is lost, and with 69 when the store does not answer, instead of trying again" };
+    private readonly Option<string> _name = new("--name", "-n")
+    {
+        Description = "The election's name: 1 to 1,024 bytes, any characters",
+        HelpName = "name",
+        Required = true,
+    };
+
+    private readonly Option<string> _value = new("--value")
+    {
+        Description = "The value that the leader publishes, such as its address: up to 64 KB (default: this machine's name)",
+        HelpName = "text",
+    };
+
+    private readonly Option<bool> _once = new("--once")
+    {
+        Description = "Exit with 76 if the leadership is lost, and with 69 if the store does not respond, instead of retrying",
+    };
+
     private readonly HoldOptions _hold = new();
     private readonly CommandOptions _command = new("redislock elect --name billing --value \"$HOSTNAME\" -- ./serve");
 
     public Command Create(CommandHost host)
     {
-        var command = new Command(Name, "Runs a command while it is the leader of an election. Otherwise it waits to become the leader") { _command.Argument };
+        var command = new Command(Name, "Waits to become the leader of an election, and runs a command while it is the leader") { _command.Argument };
         foreach (var option in (IEnumerable<Option>)[_name, _value, .. _hold.Options, _command.Option, _once])
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => RunAsync(parsed, backend, report, host.Clock));
@@ -45,7 +60,8 @@ internal sealed class ElectCommand
     {
         var (ttl, owner) = _hold.Read(parsed);
         return new LockRequest(
-            new LockName(parsed.GetRequiredValue(_name)), ttl, Timeout.InfiniteTimeSpan, owner, RequestKind.Leader, Value: parsed.GetValue(_value) ?? Environment.MachineName)
+            new LockName(parsed.GetRequiredValue(_name)), ttl, Timeout.InfiniteTimeSpan, owner, RequestKind.Leader,
+            Value: parsed.GetValue(_value) ?? Environment.MachineName)
         {
             EndsAtLongOutage = parsed.GetValue(_once),
         };

@@ -4,7 +4,7 @@ using System.CommandLine.Invocation;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>Examples at the end of a command's help.</summary>
+/// <summary>Appends examples to the help of a command.</summary>
 internal static class Examples
 {
     public static Command WithExamples(this Command command, params IReadOnlyList<string> lines)

@@ -3,7 +3,7 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>The handle of a lease. It is a secret, so it can also be passed without the command line, which other users see in <c>ps</c>.</summary>
+/// <summary>Reads a lease handle. A handle is a secret, so it can also be passed outside the command line, which other users can see in <c>ps</c>.</summary>
 internal static class HandleArgument
 {
     private const string Variable = "REDISLOCK_LEASE";
@@ -11,10 +11,11 @@ internal static class HandleArgument
 
     public static Argument<string> Create() => new("handle")
     {
-        Description = $"The handle that acquire printed. - reads it from standard input. Default: {Variable}",
+        Description = $"The handle that acquire printed, or - to read it from standard input (default: {Variable})",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
+    /// <summary>Reads the handle from the argument, standard input or the environment.</summary>
     /// <exception cref="FailedException">The handle is missing.</exception>
     public static string Read(ParseResult parsed, Argument<string> argument)
     {
@@ -24,6 +25,8 @@ internal static class HandleArgument
             null => Environment.GetEnvironmentVariable(Variable),
             var typed => typed,
         };
-        return handle is { Length: > 0 } ? handle : throw FailedException.Usage($"the handle of a lease is missing: give it as an argument, on standard input (-), or in {Variable}.");
+        return handle is { Length: > 0 }
+            ? handle
+            : throw FailedException.Usage($"the lease handle is missing. Pass it as an argument, on standard input (-), or in {Variable}.");
     }
 }

@@ -4,10 +4,10 @@ using RedisLocking.Cli.Processes;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>Lets a command end in an orderly way after a signal: a waiter leaves its queue, and a table clears the screen.</summary>
+/// <summary>Cancels a command gracefully on a signal, so that a waiter leaves its queue and a live table clears the screen.</summary>
 internal sealed class Interruption : IDisposable
 {
-    // The number is the same on all systems.
+    // SIGINT has the same number on all systems.
     private const int CancelKey = 2;
 
     private readonly Lock _gate = new();
@@ -24,10 +24,10 @@ internal sealed class Interruption : IDisposable
 
     public CancellationToken Token { get; }
 
-    /// <summary>The exit code after the cancellation.</summary>
+    /// <summary>Gets the exit code for the signal that was received.</summary>
     public int ExitCode => ExitCodes.OfSignal(_signal);
 
-    /// <summary>Cancels the command. Signals arrive on their own thread, possibly after the command has ended. They then have no effect.</summary>
+    /// <summary>Cancels the command. Signals arrive on a separate thread, and have no effect after this object is disposed.</summary>
     public void Interrupt(int signal)
     {
         lock (_gate)
@@ -36,7 +36,7 @@ internal sealed class Interruption : IDisposable
                 return;
             _signal = signal;
 
-            // The callbacks run on other threads, because the command may continue in one of them and end.
+            // Run the callbacks on another thread, because the command can continue in one of them and dispose this object.
             _ = _interrupted.CancelAsync();
         }
     }

@@ -5,7 +5,7 @@ using RedisLocking.Cli.Tables;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock list [prefix]</c>.</summary>
+/// <summary>Implements <c>redislock list [prefix]</c>, which lists the held locks.</summary>
 internal sealed class ListCommand
 {
     private readonly Argument<string> _prefix = PrefixArgument.Create();

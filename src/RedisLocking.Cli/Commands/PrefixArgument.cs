@@ -2,12 +2,12 @@ using System.CommandLine;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>The argument that selects locks by the beginning of their names.</summary>
+/// <summary>Creates the argument that selects locks by name prefix.</summary>
 internal static class PrefixArgument
 {
     public static Argument<string> Create() => new("prefix")
     {
-        Description = "The beginning of the names. No character has a special meaning (default: all)",
+        Description = "The prefix of the lock names. Wildcards are not supported (default: all locks)",
         Arity = ArgumentArity.ZeroOrOne,
     };
 }

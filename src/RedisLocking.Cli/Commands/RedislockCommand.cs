@@ -9,7 +9,10 @@ internal static class RedislockCommand
 {
     public static RootCommand Create(CommandHost host)
     {
-        var root = new RootCommand("Locks that several machines share. Runs commands while it holds a lock, and shows who holds which lock.") { HelpName = "redislock" };
+        var root = new RootCommand("Distributed locks for the command line. Runs commands while holding a lock, and shows who holds each lock.")
+        {
+            HelpName = "redislock",
+        };
         foreach (var option in host.Options)
             root.Add(option);
         foreach (var command in Commands(host))
@@ -17,7 +20,8 @@ internal static class RedislockCommand
         return root;
     }
 
-    /// <param name="arguments">The words of the command line.</param>
+    /// <summary>Parses and runs a command line.</summary>
+    /// <param name="arguments">The command-line arguments.</param>
     /// <param name="clock">The clock.</param>
     /// <returns>The exit code of the process.</returns>
     public static async Task<int> InvokeAsync(IReadOnlyList<string> arguments, TimeProvider clock)
@@ -30,11 +34,13 @@ internal static class RedislockCommand
         if (PositionalArguments.FindMisplaced(parsed, arguments) is { } misplaced)
             return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"{misplaced} See '{HelpOf(parsed.CommandResult)}'.")));
 
-        // The commands handle signals themselves: run and elect forward them, the others end in an orderly way.
-        return await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false }).ConfigureAwait(false);
+        // The commands handle signals themselves: run and elect forward them, and the others shut down gracefully.
+        var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
+        return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
     }
 
-    private static string HelpOf(CommandResult result) => result.Command is RootCommand ? "redislock --help" : $"redislock {result.Command.Name} --help";
+    private static string HelpOf(CommandResult result) =>
+        result.Command is RootCommand ? "redislock --help" : $"redislock {result.Command.Name} --help";
 
     private static IEnumerable<Command> Commands(CommandHost host) =>
     [

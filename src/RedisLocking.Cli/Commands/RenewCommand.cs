@@ -5,24 +5,26 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock renew HANDLE</c>.</summary>
+/// <summary>Implements <c>redislock renew HANDLE</c>, which renews a detached lease.</summary>
 internal sealed class RenewCommand
 {
     private readonly Argument<string> _handle = HandleArgument.Create();
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("renew", "Renews a lease: sets its full TTL again") { _handle };
+        var command = new Command("renew", "Renews a lease, which resets its TTL") { _handle };
         host.SetAction(command, (parsed, backend, report) => RenewAsync(HandleArgument.Read(parsed, _handle), backend, report));
         return command.WithExamples("redislock renew    # the lease of REDISLOCK_LEASE");
     }
 
     private static async Task<int> RenewAsync(string handle, ILockBackend backend, Report report)
     {
-        if (!await backend.RenewAsync(handle, CancellationToken.None).ConfigureAwait(false)
-            || await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false) is not { } seen)
-            throw FailedException.Lost("the lease has ended: its TTL has passed, it was released, or it was taken away. Somebody else may hold the lock.");
-        report.Result(seen, CommandJson.Default.LeaseSeen, () => $"{seen.Name}: renewed, ends in {DurationText.Rounded(TimeSpan.FromSeconds(seen.ExpiresIn))}");
+        var isRenewed = await backend.RenewAsync(handle, CancellationToken.None).ConfigureAwait(false);
+        var seen = isRenewed ? await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false) : null;
+        if (seen is null)
+            throw FailedException.Lost("the lease is no longer valid. It expired, was released, or was force-released. Another caller might hold the lock.");
+        report.Result(
+            seen, CommandJson.Default.LeaseSeen, () => $"{seen.Name}: renewed, expires in {DurationText.Rounded(TimeSpan.FromSeconds(seen.ExpiresIn))}");
         return ExitCodes.Done;
     }
 }

@@ -5,7 +5,7 @@ using RedisLocking.Cli.Running;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock run --key K -- command</c>.</summary>
+/// <summary>Implements <c>redislock run --key K -- command</c>, which runs a command under a lock.</summary>
 internal sealed class RunCommand
 {
     public const string Name = "run";
@@ -32,7 +32,7 @@ internal sealed class RunCommand
         if (OperatingSystem.IsWindows())
             throw CommandOptions.WindowsHasNot(Name);
 
-        // At the next occurrence, cron starts a new waiter. Those of a job that hangs must not pile up.
+        // By default, a job waits only until its next occurrence, when cron starts a new waiter. Waiters for a job that hangs would otherwise accumulate.
         var job = _cron.Read(parsed, _command.Words(parsed), clock.GetUtcNow());
         var request = _command.Read(parsed, _ => _lock.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
         if (job is not null)

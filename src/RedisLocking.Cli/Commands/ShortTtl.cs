@@ -4,16 +4,16 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>Refuses a TTL that is too short for renewals. The lease would be lost as soon as one answer is late.</summary>
+/// <summary>Rejects a TTL that is too short for renewals, because a single late reply would cause the lease to be lost.</summary>
 internal static class ShortTtl
 {
     private const int RoundTrips = 3;
     private const int Measured = 5;
 
-    // If three round trips take longer than this, they exceed the usual timeout of an operation anyway.
+    // Longer TTLs aren't checked. If three round trips take this long, an operation is about to exceed its default timeout anyway.
     private static readonly TimeSpan Unquestioned = TimeSpan.FromSeconds(5);
 
-    /// <summary>Measures the round trip, if the TTL is so short that it matters.</summary>
+    /// <summary>Measures the round-trip time and validates the TTL, if the TTL is short enough for that to matter.</summary>
     /// <exception cref="FailedException">The TTL is shorter than three round trips.</exception>
     public static async Task RefuseAsync(ILockBackend backend, LockRequest request, TimeProvider clock)
     {
@@ -27,21 +27,22 @@ internal static class ShortTtl
         }
         catch (LockUnavailableException) when (request.Wait != TimeSpan.Zero)
         {
-            // Nothing can be measured now. The wait may outlast the outage.
+            // The store is unavailable, so skip the check. The wait might outlast the outage.
             return;
         }
 
         if (request.Ttl < RoundTrips * usual)
         {
             throw FailedException.Usage(
-                $"--ttl {DurationText.Format(request.Ttl)} is shorter than three round trips: one takes {DurationText.Rounded(usual)} (the median of {Measured}), "
+                $"--ttl {DurationText.Format(request.Ttl)} is shorter than three round trips: "
+                + $"one takes {DurationText.Rounded(usual)} (the median of {Measured}), "
                 + $"so the TTL must be at least {DurationText.Rounded(RoundTrips * usual)}. 'redislock bench' recommends a TTL.");
         }
     }
 
     private static async Task<TimeSpan> MeasureAsync(ILockBackend backend, LockName name, TimeProvider clock)
     {
-        // The first call opens the connection, and the second compiles code that runs for the first time.
+        // Discard two warm-up calls. The first opens the connection, and the second triggers JIT compilation.
         var times = new List<TimeSpan>();
         for (var call = -2; call < Measured; call++)
         {

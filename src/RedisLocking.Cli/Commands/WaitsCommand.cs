@@ -5,7 +5,7 @@ using RedisLocking.Cli.Tables;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock waits [prefix]</c>.</summary>
+/// <summary>Implements <c>redislock waits [prefix]</c>, which lists the callers that wait for a lock while they hold others.</summary>
 internal sealed class WaitsCommand
 {
     private readonly Argument<string> _prefix = PrefixArgument.Create();

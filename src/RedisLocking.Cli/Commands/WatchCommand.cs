@@ -5,7 +5,7 @@ using RedisLocking.Cli.Tables;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary><c>redislock watch [prefix]</c>: a table that follows the locks, or one line for each event.</summary>
+/// <summary>Implements <c>redislock watch [prefix]</c>, which shows a live table of the locks, or one line for each event.</summary>
 internal sealed class WatchCommand
 {
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromSeconds(1);
@@ -15,13 +15,13 @@ internal sealed class WatchCommand
 
     private readonly Option<string> _interval = new("--interval")
     {
-        Description = "How often to read the locks: 50ms or more (default: 1s). Not used for the events of a lock service, which it sends itself",
+        Description = "How often to read the locks: 50ms or more (default: 1s). It does not apply to events from a lock service, which are streamed",
         HelpName = "duration",
     };
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("watch", "Follows the locks: a table on a terminal, otherwise one line for each event") { _prefix, _interval };
+        var command = new Command("watch", "Shows a live table of the locks on a terminal, and otherwise one line for each event") { _prefix, _interval };
         host.SetAction(command, (parsed, backend, report) => WatchAsync(parsed, backend, report, host.Clock));
         return command.WithExamples("redislock watch nightly-", "redislock watch --json | jq -r 'select(.type == \"granted\").name'");
     }
@@ -30,16 +30,21 @@ internal sealed class WatchCommand
     {
         var interval = HoldOptions.Duration(parsed, _interval, DefaultInterval);
         if (interval < LeastInterval)
-            throw FailedException.Usage($"--interval is 50ms or more; '{parsed.GetValue(_interval)}' is less.");
+            throw FailedException.Usage($"--interval must be 50ms or more, but is '{parsed.GetValue(_interval)}'.");
 
         var prefix = parsed.GetValue(_prefix) ?? "";
         using var interruption = new Interruption();
         try
         {
             if (report.IsForPerson)
+            {
                 await LiveLockTable.ShowAsync(cancel => LockList.ReadAsync(backend, prefix, cancel), interval, clock, interruption.Token).ConfigureAwait(false);
+            }
             else
+            {
                 await WriteEventsAsync(backend.WatchAsync(prefix, interval, interruption.Token), report).ConfigureAwait(false);
+            }
+
             return ExitCodes.Done;
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
@@ -51,6 +56,8 @@ internal sealed class WatchCommand
     private static async Task WriteEventsAsync(IAsyncEnumerable<EventSeen> events, Report report)
     {
         await foreach (var one in events.ConfigureAwait(false))
-            report.Result(one, CommandJson.Default.EventSeen, () => string.Join('\t', one.At.ToString("O"), one.Type, new LockName(one.Name), one.Owner));
+            report.Result(
+                one, CommandJson.Default.EventSeen,
+                () => string.Join('\t', one.At.ToString("O"), one.Type, new LockName(one.Name), one.Owner));
     }
 }

@@ -5,8 +5,8 @@ using System.CommandLine.Help;
 namespace RedisLocking.Cli.Completions;
 
 /// <summary>
-/// Writes the completions of all commands as a script, so that the Tab key does not start a program. Words after <c>--</c> are
-/// completed as a command line of their own.
+/// Generates a static completion script for all commands, so that pressing Tab doesn't start a process. The words after <c>--</c> are completed as a
+/// separate command line.
 /// </summary>
 internal static class BashScript
 {
@@ -27,13 +27,19 @@ internal static class BashScript
         {{string.Join('\n', OptionsWithValues(root).Select(ValueCase))}}
             esac
             case "$command" in
-        {{string.Join('\n', root.Subcommands.Select(one => Case(one.Name, [.. one.Arguments.SelectMany(Labels), .. Options(one), .. Names(root.Options.Where(global => global.Recursive && global is not HelpOption))])))}}
+        {{string.Join('\n', root.Subcommands.Select(command => CommandCase(root, command)))}}
         {{Case("*", [.. Names(root.Subcommands), .. Options(root)])}}
             esac
         }
         complete -F _redislock redislock
 
         """;
+
+    private static string CommandCase(RootCommand root, Command command)
+    {
+        var globalOptions = root.Options.Where(option => option.Recursive && option is not HelpOption);
+        return Case(command.Name, [.. command.Arguments.SelectMany(Labels), .. Options(command), .. Names(globalOptions)]);
+    }
 
     private static string ValueCase(Option option) => option.HelpName == "file"
         ? $"        {option.Name}) compopt -o filenames 2>/dev/null; local IFS=$'\\n'; COMPREPLY=($(compgen -f -- \"$word\")); return ;;"
@@ -43,13 +49,14 @@ internal static class BashScript
         $"        {pattern}) COMPREPLY=($(compgen -W \"{string.Join(' ', words)}\" -- \"$word\"));{after} ;;";
 
     private static IEnumerable<Option> OptionsWithValues(RootCommand root) =>
-        root.Options.Concat(root.Subcommands.SelectMany(one => one.Options))
-            .Where(one => one.Arity.MinimumNumberOfValues > 0)
-            .DistinctBy(one => one.Name, StringComparer.Ordinal);
+        root.Options.Concat(root.Subcommands.SelectMany(command => command.Options))
+            .Where(option => option.Arity.MinimumNumberOfValues > 0)
+            .DistinctBy(option => option.Name, StringComparer.Ordinal);
 
-    private static IEnumerable<string> Options(Command command) => Names(command.Options.Where(one => !one.Hidden)).Distinct(StringComparer.Ordinal);
+    private static IEnumerable<string> Options(Command command) =>
+        Names(command.Options.Where(option => !option.Hidden)).Distinct(StringComparer.Ordinal);
 
-    private static IEnumerable<string> Names(IEnumerable<Symbol> symbols) => symbols.Select(one => one.Name);
+    private static IEnumerable<string> Names(IEnumerable<Symbol> symbols) => symbols.Select(symbol => symbol.Name);
 
-    private static IEnumerable<string> Labels(Symbol symbol) => symbol.GetCompletions(CompletionContext.Empty).Select(one => one.Label);
+    private static IEnumerable<string> Labels(Symbol symbol) => symbol.GetCompletions(CompletionContext.Empty).Select(item => item.Label);
 }

@@ -3,17 +3,19 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Removes the keys of a sandbox: first the known ones, then those that a scan finds below its prefixes.</summary>
+/// <summary>Deletes the keys of a sandbox: first the known keys, and then any others that a scan finds under its prefixes.</summary>
 internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
 {
     private const int PageSize = 1000;
 
     private readonly SortedSet<string> _left = new(StringComparer.Ordinal);
 
-    /// <summary>The keys that exist, and that the server refused to delete.</summary>
+    /// <summary>Gets the remaining keys that the server didn't allow to be deleted.</summary>
     public IReadOnlyList<string> LeftKeys => [.. _left];
 
-    private string ByHand => $"Delete the keys that begin with {sandbox.LockArea.Prefix}: or {sandbox.StoreArea.Prefix}: as a user who may. No lock of yours depends on them.";
+    private string ByHand =>
+        $"Delete the keys that start with {sandbox.LockArea.Prefix}: or {sandbox.StoreArea.Prefix}: as a user with that permission. "
+        + "Your locks do not depend on them.";
 
     public async Task<Verdict> RunAsync()
     {
@@ -22,19 +24,25 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
         {
             await DeleteAsync(sandbox.KnownKeys, wereFound: false);
             var whyUnsure = await ScanAsync();
-            return _left.Count > 0 ? Verdict.Warning($"The server refused to delete {Sentence.Count(_left.Count, "key", "keys")} of this run, such as {_left.Min}.", ByHand)
-                : whyUnsure is null ? Verdict.Ok("No key of this run is left.")
-                : Verdict.Unknown(
-                    $"The known keys of this run are deleted, but {whyUnsure}. Some records of the versioned store may remain, and end within 10 minutes.",
-                    $"To be sure, look for {sandbox.LockArea.Pattern} and {sandbox.StoreArea.Pattern} with redis-cli --scan --pattern.");
+            if (_left.Count > 0)
+            {
+                return Verdict.Warning(
+                    $"The server did not allow deleting {Sentence.Count(_left.Count, "key", "keys")} of this run, such as {_left.Min}.", ByHand);
+            }
+
+            if (whyUnsure is null)
+                return Verdict.Ok("No key of this run is left.");
+            return Verdict.Unknown(
+                $"The known keys of this run are deleted, but {whyUnsure}. Some records of the versioned store might remain, and expire within 10 minutes.",
+                $"To verify this, search for {sandbox.LockArea.Pattern} and {sandbox.StoreArea.Pattern} with redis-cli --scan --pattern.");
         }
         catch (StoreFailure failure)
         {
-            return Verdict.Warning(Sentence.Of($"keys of this run may remain: {failure.Message}"), ByHand);
+            return Verdict.Warning(Sentence.Of($"keys of this run might remain: {failure.Message}"), ByHand);
         }
     }
 
-    /// <summary>Returns why the scan is not complete, or null.</summary>
+    /// <summary>Deletes the keys that a scan finds. Returns the reason why the scan is incomplete, or null if it's complete.</summary>
     private async Task<string?> ScanAsync()
     {
         var began = sandbox.Clock.GetTimestamp();
@@ -46,7 +54,7 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
                 {
                     await DeleteAsync(page, wereFound: true);
                     if (sandbox.Clock.GetElapsedTime(began) > sandbox.Patience)
-                        return "the server has too many keys to look for others";
+                        return "the server has too many keys to scan for others";
                 }
             }
 
@@ -54,18 +62,23 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
         }
         catch (StoreFailure refusal) when (refusal.IsLasting)
         {
-            return "the server refuses to scan for others";
+            return "the server does not allow scanning for others";
         }
     }
 
-    // One command for each key, because the keys are in different hash slots.
+    // Send one command for each key, because the keys are in different hash slots.
     private async Task DeleteAsync(IEnumerable<string> keys, bool wereFound)
     {
         var left = await Task.WhenAll(keys.Select(async key => await IsLeftAsync(key, wereFound) ? key : null));
         _left.UnionWith(left.OfType<string>());
     }
 
-    // A known key need not exist, for example if the user has no right to its prefix. One that the scan has found does.
-    private async Task<bool> IsLeftAsync(RedisKey key, bool wasFound) =>
-        await client.UnlessRefusedAsync("DEL", key) is null && (wasFound || (await client.UnlessRefusedAsync("EXISTS", key) is { } exists && (bool)exists));
+    // Returns false if the key is gone. A key from a scan is known to exist. Any other might not, for example if the user can't access its prefix.
+    private async Task<bool> IsLeftAsync(RedisKey key, bool wasFound)
+    {
+        var deleteReply = await client.UnlessRefusedAsync("DEL", key);
+        if (deleteReply is not null)
+            return false;
+        return wasFound || (await client.UnlessRefusedAsync("EXISTS", key) is { } exists && (bool)exists);
+    }
 }

@@ -7,10 +7,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Sends plain commands. It uses the engine's connection, so it logs in and finds the primary as the locks do.</summary>
+/// <summary>Sends raw Redis commands. It uses the library's connection, so it authenticates and finds the primary in the same way as the locks.</summary>
 internal sealed class DoctorClient : IAsyncDisposable
 {
-    // What the Sentinels and the start of the process may add to an attempt to connect.
+    // The time that Sentinel discovery and process startup can add to a connection attempt.
     private static readonly TimeSpan AttemptMargin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
@@ -22,34 +22,35 @@ internal sealed class DoctorClient : IAsyncDisposable
         var monotonic = new MonotonicClock(clock);
         Timeout = options.OperationDeadline;
 
-        // The client tells why it cannot connect only after its first attempts. By default, they take up to 15 s.
+        // The Redis client reports why it can't connect only after its initial attempts, which take up to 15 seconds by default.
         var settings = ConnectionText.Parse(options.ConnectionString!);
-        (settings.ConnectRetry, settings.ConnectTimeout) = (1, Math.Min(settings.ConnectTimeout, (int)Timeout.TotalMilliseconds));
+        settings.ConnectRetry = 1;
+        settings.ConnectTimeout = Math.Min(settings.ConnectTimeout, (int)Timeout.TotalMilliseconds);
         _factory = new ClientFactory(settings, options.Credentials, monotonic);
         _runner = new ScriptRunner(RedisConnection.To(_factory, monotonic, NullLogger.Instance), keys, monotonic);
     }
 
-    /// <summary>How long one operation may take.</summary>
+    /// <summary>Gets the timeout of one operation.</summary>
     public TimeSpan Timeout { get; }
 
     public TimeProvider Clock => _runner.Clock.Provider;
 
-    /// <summary>The settings of the connection string.</summary>
+    /// <summary>Gets the settings from the connection string.</summary>
     public ConfigurationOptions Options => _factory.Options;
 
-    /// <summary>The name of the Redis user.</summary>
+    /// <summary>Gets the name of the Redis user.</summary>
     public string User => Options.User is { Length: > 0 } user ? user : "default";
 
-    /// <summary>Whether a call must stay in one hash slot. It is known after the first answer.</summary>
+    /// <summary>Gets a value indicating whether the keys of a call must be in one hash slot. It's known after the first reply.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
 
     private TimeSpan Deadline => _runner.Clock.Now + Timeout;
 
-    /// <summary>Like <see cref="PingAsync"/>, but does not wait for the timeout if the cause is known, such as a refused login.</summary>
-    /// <exception cref="StoreFailure">No primary answers.</exception>
+    /// <summary>Connects like <see cref="PingAsync"/>, but fails immediately if the cause is known, such as a failed authentication.</summary>
+    /// <exception cref="StoreFailure">No primary responds.</exception>
     public async Task<IConnectionMultiplexer> ConnectAsync()
     {
-        // The attempt to connect can outlast the first ping. With Sentinels, it goes on after the opening has failed, so its end is estimated.
+        // The connection attempt can outlast the first ping. With Sentinel, it continues after opening has failed, so its end must be estimated.
         var endOfAttempt = _runner.Clock.Now + TimeSpan.FromMilliseconds(Options.ConnectTimeout) + AttemptMargin;
         var connection = _runner.Connection;
         while (true)
@@ -73,24 +74,24 @@ internal sealed class DoctorClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the client when a server has answered.</summary>
-    /// <exception cref="StoreFailure">No server answers.</exception>
+    /// <summary>Returns the connection after a server has responded.</summary>
+    /// <exception cref="StoreFailure">No server responds.</exception>
     public Task<IConnectionMultiplexer> PingAsync() => RunAsync(async multiplexer =>
     {
         await multiplexer.GetDatabase().PingAsync();
         return multiplexer;
     });
 
-    /// <summary>Sends a command, and sends it again while it has certainly not run.</summary>
-    /// <exception cref="StoreFailure">It was refused or not answered.</exception>
+    /// <summary>Sends a command, and retries it as long as it's certain that the command hasn't run.</summary>
+    /// <exception cref="StoreFailure">The command was rejected or timed out.</exception>
     public Task<T> RunAsync<T>(Func<IConnectionMultiplexer, Task<T>> send)
     {
         var deadline = Deadline;
         return _runner.RunAsync(send, (multiplexer, call) => _runner.AnswerAsync(call(multiplexer), deadline), deadline);
     }
 
-    /// <summary>Same, but returns null if the command was refused.</summary>
-    /// <exception cref="StoreFailure">It was not answered.</exception>
+    /// <summary>Sends a command like <see cref="RunAsync"/>, but returns null if the command is rejected.</summary>
+    /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task<RedisResult?> UnlessRefusedAsync(string command, params object[] arguments)
     {
         try
@@ -103,8 +104,8 @@ internal sealed class DoctorClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a command once. Returns the error with which the server or the client refused it, or null.</summary>
-    /// <exception cref="StoreFailure">It was not answered.</exception>
+    /// <summary>Sends a command once. Returns the error message if the server or the client rejects it, and otherwise null.</summary>
+    /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public Task<string?> RefusalOfAsync(Func<IConnectionMultiplexer, Task> send) => RunAsync(async multiplexer =>
     {
         try
@@ -118,8 +119,8 @@ internal sealed class DoctorClient : IAsyncDisposable
         }
     });
 
-    /// <summary>The matching keys of all primaries, page by page.</summary>
-    /// <exception cref="StoreFailure">The scan was refused or not answered.</exception>
+    /// <summary>Returns the matching keys of all primaries, page by page.</summary>
+    /// <exception cref="StoreFailure">The scan was rejected or timed out.</exception>
     public async IAsyncEnumerable<IReadOnlySet<string>> ScanAsync(string pattern, int pageSize)
     {
         var scan = new KeyScan(_runner, Timeout);
@@ -131,16 +132,17 @@ internal sealed class DoctorClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks a server to which the locks have no connection. Returns null if it does not connect or answer.</summary>
-    /// <param name="options">The options for a client of that server alone.</param>
-    /// <param name="ask">The question. It must end by itself.</param>
+    /// <summary>Queries a server that the locks have no connection to. Returns null if the server is unreachable or doesn't respond.</summary>
+    /// <param name="options">The options for a connection to only that server.</param>
+    /// <param name="ask">The query, which must apply its own timeout.</param>
     public async Task<T?> VisitAsync<T>(ConfigurationOptions options, Func<IServer, Task<T?>> ask)
         where T : class
     {
         var connecting = _factory.For(options).ConnectAsync(attempts: 1);
         try
         {
-            return await ask((await connecting.WaitAsync(Timeout, Clock)).GetServer(options.EndPoints[0]));
+            var multiplexer = await connecting.WaitAsync(Timeout, Clock);
+            return await ask(multiplexer.GetServer(options.EndPoints[0]));
         }
         catch (Exception error) when (error is RedisException or TimeoutException)
         {
@@ -154,6 +156,6 @@ internal sealed class DoctorClient : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _runner.Connection.DisposeAsync();
 
-    /// <summary>Whether the server answered with an error, or the connection string rules the command out.</summary>
+    /// <summary>Returns whether the server replied with an error, or the connection string disables the command.</summary>
     public static bool IsRefusal(Exception error) => error is RedisServerException or RedisCommandException;
 }

@@ -4,13 +4,14 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>One run of <c>doctor</c>. It reads the servers, tries the features in a sandbox, and removes the sandbox however the run ends.</summary>
+/// <summary>Represents one run of <c>doctor</c>. It inspects the servers, tests the features in a sandbox, and always cleans up the sandbox.</summary>
 internal sealed class Examination : IAsyncDisposable
 {
     private readonly Sandbox _sandbox;
     private readonly DoctorClient _client;
     private readonly Cleanup _cleanup;
 
+    /// <summary>Initializes a run without connecting.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     /// <exception cref="FailedException">A prefix is invalid.</exception>
     public Examination(RedisLockOptions options, string storePrefix, TimeProvider clock)
@@ -20,10 +21,11 @@ internal sealed class Examination : IAsyncDisposable
         _cleanup = new Cleanup(_client, _sandbox);
     }
 
-    /// <summary>The outcome of the cleanup. Null if the run has ended before it wrote anything.</summary>
+    /// <summary>Gets the result of the cleanup, or null if the run stopped before it wrote anything.</summary>
     public Verdict? Cleaned { get; private set; }
 
-    /// <exception cref="FailedException">No primary answers, or it has stopped answering.</exception>
+    /// <summary>Runs all checks.</summary>
+    /// <exception cref="FailedException">No primary responds, or it has stopped responding.</exception>
     public async Task<Diagnosis> RunAsync(CancellationToken cancellationToken)
     {
         try

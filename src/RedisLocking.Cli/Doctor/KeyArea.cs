@@ -4,8 +4,8 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// The prefix of one run. It lies below the channels of the user's prefix, so the documented ACL rules allow both its keys and its
-/// channels. The user's keys never begin with it, and the user's listings do not match it.
+/// Represents the key prefix of one run. It's nested under the channels of the user's prefix, so the documented ACL rules allow both its keys and its
+/// channels. The user's keys never start with it, and the user's listings don't match it.
 /// </summary>
 internal sealed class KeyArea
 {
@@ -16,22 +16,27 @@ internal sealed class KeyArea
         Prefix = $"{userPrefix}:{channels}:doctor-{run}";
         KeyRule = $"~{KeySpace.EscapeGlob(userPrefix)}:*";
         ChannelRule = $"&{KeySpace.EscapeGlob(userPrefix)}:{channels}:*";
-        if (userPrefix.Length == 0 || Prefix.Length > LongestPrefix || userPrefix.Any(character => character is '{' or '}' || char.IsControl(character)))
-            throw FailedException.Usage($"for doctor, {option} has 1 to {LongestPrefix - Prefix.Length + userPrefix.Length} characters, without braces and control characters.");
+        var hasValidLength = userPrefix.Length > 0 && Prefix.Length <= LongestPrefix;
+        if (!hasValidLength || userPrefix.Any(character => character is '{' or '}' || char.IsControl(character)))
+        {
+            var maxLength = LongestPrefix - Prefix.Length + userPrefix.Length;
+            throw FailedException.Usage($"for doctor, {option} must have 1 to {maxLength} characters, without braces or control characters.");
+        }
     }
 
     public string Prefix { get; }
 
-    /// <summary>The pattern of all keys, for SCAN.</summary>
+    /// <summary>Gets the SCAN pattern that matches all keys of the run.</summary>
     public string Pattern => $"{KeySpace.EscapeGlob(Prefix)}:*";
 
-    /// <summary>The ACL rule that allows the user's keys and these.</summary>
+    /// <summary>Gets the ACL rule that allows the keys of the user and of the run.</summary>
     public string KeyRule { get; }
 
-    /// <summary>The ACL rule that allows the user's channels and these.</summary>
+    /// <summary>Gets the ACL rule that allows the channels of the user and of the run.</summary>
     public string ChannelRule { get; }
 
-    /// <exception cref="FailedException">The prefix is invalid, or leaves no room.</exception>
+    /// <summary>Creates the area under a prefix of the user.</summary>
+    /// <exception cref="FailedException">The prefix is invalid or too long.</exception>
     public static KeyArea OfLocks(string userPrefix, string run) => new(userPrefix, "wake", run, "--prefix");
 
     /// <inheritdoc cref="OfLocks"/>

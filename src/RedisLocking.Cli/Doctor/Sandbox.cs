@@ -6,12 +6,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// Providers and a store under prefixes of their own. Checks get all names here, so that their keys are known also if the server
-/// refuses SCAN.
+/// Provides lock providers and a store under dedicated key prefixes. Checks get all names from the sandbox, so that their keys are known even if the server
+/// doesn't allow SCAN.
 /// </summary>
 internal sealed class Sandbox : IAsyncDisposable
 {
-    /// <summary>The partition of the store. In a Cluster, a history needs one.</summary>
+    /// <summary>The partition of the store. In Redis Cluster, the history requires one.</summary>
     public const string Partition = "doctor";
 
     private static readonly string[] BesideCounter = ["", ":member", ":held-off", ":promotion"];
@@ -20,7 +20,8 @@ internal sealed class Sandbox : IAsyncDisposable
     private readonly RedisLockOptions _options;
     private readonly HashSet<string> _keys = new(StringComparer.Ordinal);
     private readonly List<IAsyncDisposable> _opened = [];
-    private RedisLockProvider? _one, _other;
+    private RedisLockProvider? _one;
+    private RedisLockProvider? _other;
     private RedisVersionedStore? _store;
 
     public Sandbox(RedisLockOptions options, string storePrefix, TimeProvider clock)
@@ -43,18 +44,18 @@ internal sealed class Sandbox : IAsyncDisposable
 
     public TimeProvider Clock { get; }
 
-    /// <summary>How long one operation may take.</summary>
+    /// <summary>Gets the timeout of one operation.</summary>
     public TimeSpan Timeout => _options.OperationDeadline;
 
-    /// <summary>How long a check or the removal of the keys may take. Scans take longer on a server with more keys.</summary>
+    /// <summary>Gets the time limit for a check or for the cleanup. Scans take longer on a server with more keys.</summary>
     public TimeSpan Patience => 5 * Timeout;
 
-    /// <summary>The keys that the checks so far may have written. Keys with random names are missing, and all of those have a TTL.</summary>
+    /// <summary>Gets the keys that the checks might have written so far. Keys with random names aren't included, but all of them have a TTL.</summary>
     public IReadOnlyCollection<string> KnownKeys => _keys;
 
     public RedisLockProvider One => _one ??= NewProvider(_ => { });
 
-    /// <summary>A provider with other connections, as in a second process.</summary>
+    /// <summary>Gets a provider with separate connections, which simulates a second process.</summary>
     public RedisLockProvider Other => _other ??= NewProvider(_ => { });
 
     public IVersionedStore Store => _store ??= NewStore();
@@ -76,7 +77,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return name;
     }
 
-    /// <summary>The name of a lock that this primary serves.</summary>
+    /// <summary>Returns the name of a lock that is stored on the given primary.</summary>
     public LockName LockOn(Node primary) => Lock(TagOf(primary));
 
     public string Entry(string key)
@@ -92,7 +93,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return name;
     }
 
-    /// <summary>A key on this primary that no feature uses.</summary>
+    /// <summary>Returns a key on the given primary that no feature uses.</summary>
     public RedisKey ScratchKey(KeyArea area, Node primary)
     {
         var key = $"{area.Prefix}:scratch:{{{TagOf(primary)}}}";
@@ -100,7 +101,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return key;
     }
 
-    /// <summary>Closes all providers and the store, so that nothing is written any more.</summary>
+    /// <summary>Closes all providers and the store, so that nothing more is written.</summary>
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_opened.Select(one => one.DisposeAsync().AsTask()));
@@ -119,13 +120,17 @@ internal sealed class Sandbox : IAsyncDisposable
             OperationDeadline = Timeout,
         };
 
-        // The trials store numbers, and the native file has no reflection for JSON.
+        // The tests store only integers, and the Native AOT build has no reflection-based JSON serialization.
         options.SerializerOptions.TypeInfoResolver = DiagnosisJson.Default;
         return Opened(new RedisVersionedStore(options, Clock));
     }
 
     private string[] Revisions() =>
-        [$"{StoreArea.Prefix}:revision", $"{StoreArea.Prefix}:revision:{{{HashSlot.TagOf(KeySpace.SlotOf(Partition))}}}", $"{StoreArea.Prefix}:revision:{{{Partition}}}"];
+    [
+        $"{StoreArea.Prefix}:revision",
+        $"{StoreArea.Prefix}:revision:{{{HashSlot.TagOf(KeySpace.SlotOf(Partition))}}}",
+        $"{StoreArea.Prefix}:revision:{{{Partition}}}",
+    ];
 
     private T Opened<T>(T one)
         where T : IAsyncDisposable

@@ -5,9 +5,9 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 
-/// <summary>One time at which a job is due.</summary>
-/// <param name="Due">The time, which names the occurrence on all hosts.</param>
-/// <param name="UntilNext">The time from it to the next occurrence.</param>
+/// <summary>Represents one time at which a job is due.</summary>
+/// <param name="Due">The due time, which identifies the occurrence on all hosts.</param>
+/// <param name="UntilNext">The time from this occurrence to the next one.</param>
 internal sealed record Occurrence(DateTimeOffset Due, TimeSpan UntilNext)
 {
     public override string ToString() => Due.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
@@ -16,31 +16,40 @@ internal sealed record Occurrence(DateTimeOffset Due, TimeSpan UntilNext)
 /// <summary>Finds the occurrence for which a scheduler has started redislock.</summary>
 internal sealed class Crontab
 {
-    /// <summary>A scheduler on another machine, as in Kubernetes, has another clock.</summary>
+    /// <summary>How early a start can be. A scheduler on another machine, as in Kubernetes, has a different clock.</summary>
     private static readonly TimeSpan MostEarly = TimeSpan.FromMinutes(5);
 
-    /// <summary>Enough to start a container, and less than a wrong time zone causes.</summary>
+    /// <summary>How late a start can be. It's enough to start a container, and less than the offset of a wrong time zone.</summary>
     private static readonly TimeSpan MostLate = TimeSpan.FromMinutes(20);
 
     private readonly string _expression;
     private readonly string _zone;
     private readonly CronSchedule[] _schedules;
 
-    /// <exception cref="FailedException">The expression or the zone is wrong.</exception>
+    /// <summary>Parses a schedule.</summary>
+    /// <exception cref="FailedException">The expression or the time zone is invalid.</exception>
     public Crontab(string expression, string zone)
     {
-        (_expression, _zone) = (expression, zone);
+        _expression = expression;
+        _zone = zone;
         try
         {
             var whole = CronSchedule.Parse(expression, zone);
             Text = whole.Text;
 
-            // If both days are restricted, cron starts the job when either matches. The library would need both to match.
-            // Kubernetes counts */5 as restricted and cron does not, so the days of Kubernetes include those of cron.
+            // If both day fields are restricted, cron starts the job when either matches, whereas the library requires both to match. Kubernetes treats */5
+            // as restricted and cron doesn't, so the days of Kubernetes include the days of cron.
             var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-            _schedules = fields is [.. var time, not ("*" or "?" or "*/1") and var day, var month, not ("*" or "?" or "*/1") and var weekday]
-                ? [CronSchedule.Parse(string.Join(' ', [.. time, day, month, "*"]), zone), CronSchedule.Parse(string.Join(' ', [.. time, "*", month, weekday]), zone)]
-                : [whole];
+            if (fields is [.. var time, var day, var month, var weekday] && IsRestricted(day) && IsRestricted(weekday))
+            {
+                var byDayOfMonth = CronSchedule.Parse(string.Join(' ', [.. time, day, month, "*"]), zone);
+                var byDayOfWeek = CronSchedule.Parse(string.Join(' ', [.. time, "*", month, weekday]), zone);
+                _schedules = [byDayOfMonth, byDayOfWeek];
+            }
+            else
+            {
+                _schedules = [whole];
+            }
         }
         catch (FormatException mistake)
         {
@@ -51,19 +60,27 @@ internal sealed class Crontab
     /// <inheritdoc cref="CronSchedule.Text"/>
     public string Text { get; }
 
-    /// <summary>The occurrence that has just passed, or is about to come. Cron fires by the clock of its host, so that clock finds the right one even if it is wrong.</summary>
-    /// <exception cref="FailedException">No occurrence is near.</exception>
+    /// <summary>
+    /// Returns the occurrence that has just passed or is about to occur. Cron uses the clock of its host, so the local clock identifies the right
+    /// occurrence even if it's wrong.
+    /// </summary>
+    /// <exception cref="FailedException">No occurrence is due.</exception>
     public Occurrence Near(DateTimeOffset now)
     {
         var due = FindDue(now) ?? FindRepeated(now) ?? throw FailedException.Usage(string.Create(
             CultureInfo.InvariantCulture,
             $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {After(now):u}. "
-            + $"A start may be {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. "
-            + $"Give --cron and --time-zone the schedule and the zone of the scheduler, or leave them out to run the command now."));
+            + $"A start can be up to {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. "
+            + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now."));
         return new Occurrence(due, After(due) - due);
     }
 
-    /// <summary>Kubernetes starts a job again when the clocks repeat its time. That is a second start for the occurrence of the first pass.</summary>
+    private static bool IsRestricted(string field) => field is not ("*" or "?" or "*/1");
+
+    /// <summary>
+    /// Finds the occurrence for a start in the hour that is repeated when daylight saving time ends. Kubernetes starts a job again in that hour,
+    /// which is a second start of the first occurrence.
+    /// </summary>
     private DateTimeOffset? FindRepeated(DateTimeOffset now)
     {
         foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MostEarly, -MostLate])
@@ -81,8 +98,9 @@ internal sealed class Crontab
         DateTimeOffset? last = now - latest < MostLate ? latest : null;
         var next = After(now);
 
-        // A late start that is taken for an early one loses its occurrence, so only the last tenth of an interval counts as early.
-        var isEarly = next - now <= (last is null ? MostEarly : Durations.Min(MostEarly, (next - last.Value) / 10));
+        // A late start that is misread as an early one loses its occurrence, so only the last tenth of an interval counts as early.
+        var earlyWindow = last is null ? MostEarly : Durations.Min(MostEarly, (next - last.Value) / 10);
+        var isEarly = next - now <= earlyWindow;
         return isEarly ? next : last;
     }
 

@@ -5,7 +5,7 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 
-/// <summary>An attempt that the store has counted for an occurrence.</summary>
+/// <summary>Represents an attempt that the store has recorded for an occurrence.</summary>
 internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrence occurrence, int number, TimeProvider clock)
 {
     public void AddVariables(Dictionary<string, string> variables)
@@ -14,21 +14,23 @@ internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrenc
         variables["REDISLOCK_ATTEMPT"] = number.ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Records the occurrence as complete. Returns false if the lease had ended.</summary>
-    /// <exception cref="FailedException">The store did not answer for as long as the lease could last.</exception>
+    /// <summary>Records the occurrence as complete. Returns false if the lease is no longer valid.</summary>
+    /// <exception cref="FailedException">The store didn't respond within the TTL of the lease.</exception>
     public async Task<bool> CompleteAsync()
     {
         try
         {
-            return await JobStep.RepeatAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None).ConfigureAwait(false);
+            return await JobStep.RepeatAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None)
+                .ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable)
         {
-            throw FailedException.Unavailable($"the command succeeded, but it is unknown whether that is recorded, so another host may run it again. {unavailable.Message}");
+            throw FailedException.Unavailable(
+                $"the command succeeded, but it is unknown whether that was recorded, so another host might run it again. {unavailable.Message}");
         }
     }
 
-    /// <summary>Takes the attempt back, so that a host that shuts down does not use one up.</summary>
+    /// <summary>Cancels the attempt, so that a host that shuts down doesn't use up an attempt.</summary>
     public async Task CancelAsync()
     {
         try
@@ -37,7 +39,7 @@ internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrenc
         }
         catch (Exception failure) when (failure is LockUnavailableException or FailedException)
         {
-            // The attempt stays counted, as after a crash.
+            // The attempt remains counted, as after a crash.
         }
     }
 }

@@ -3,12 +3,14 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 
-/// <summary>Another command or schedule has used the key of a job, for this occurrence or a later one.</summary>
-/// <param name="Sentence">The two jobs, and the remedy.</param>
-/// <param name="IsOtherJob">Whether both the work and the schedule differ. One of them also differs while the hosts get a changed line.</param>
+/// <summary>Indicates that another command or schedule has used the key of a job, for this occurrence or a later one.</summary>
+/// <param name="Sentence">A description of the two jobs, and how to fix the conflict.</param>
+/// <param name="IsOtherJob">
+/// Whether both the command and the schedule differ. Only one of them differs while a changed crontab line is being rolled out.
+/// </param>
 internal sealed record JobClash(string Sentence, bool IsOtherJob)
 {
-    /// <summary>Returns null if the last attempt was one of this job, or has named no scheduler.</summary>
+    /// <summary>Returns the conflict, or null if the last attempt belongs to this job or didn't specify a scheduler.</summary>
     public static JobClash? Find(LockName name, JobRequest job, JobStatus? status)
     {
         if (status?.StartedBy is not { } other || status.LastStarted < job.Occurrence.Due)

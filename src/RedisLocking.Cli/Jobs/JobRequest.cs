@@ -2,8 +2,8 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 
-/// <summary>The occurrence that the command line asks to run.</summary>
+/// <summary>Represents the occurrence that the command line requests.</summary>
 /// <param name="Occurrence">The occurrence.</param>
-/// <param name="MaxAttempts">How often all hosts together may start it.</param>
-/// <param name="Scheduler">The work and its schedule, as the record of the job keeps them.</param>
+/// <param name="MaxAttempts">The maximum number of attempts across all hosts.</param>
+/// <param name="Scheduler">The application and its schedule, as stored in the record of the job.</param>
 internal sealed record JobRequest(Occurrence Occurrence, int MaxAttempts, JobScheduler Scheduler);

@@ -5,22 +5,20 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Cli.Leases;
 
-/// <summary>
-/// Renews a lease until the store says that it has ended, or until the store has not answered for so long that the command must end.
-/// </summary>
+/// <summary>Renews a lease until the store reports that it's no longer valid, or has been unresponsive for so long that the command must stop.</summary>
 /// <remarks>
-/// All times are counted on this machine from before a request was sent, so the lease lasts at least as long in the
-/// store. A renewal without an answer is awaited until the warning at most, and a failed one is repeated. After the command was told
-/// to end, the lease is not renewed any more, because this cannot be undone.
+/// All times are measured on this machine from before a request was sent, so the lease is valid at least as long in the store. A pending renewal is awaited
+/// until <see cref="LeaseTimes.Warning"/>, and a failed one is retried. After the command has been signaled to stop, which can't be undone, the lease is no
+/// longer renewed.
 /// </remarks>
 internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, LeaseTimes times, TimeProvider clock)
 {
-    // Timers and timestamps stand still while the machine is suspended. Only the wall clock shows that time.
+    // Timers and timestamps are paused while the machine is suspended, so wake up regularly to check the wall clock.
     private static readonly TimeSpan LongestSleep = TimeSpan.FromSeconds(1);
 
     private (long Timestamp, DateTimeOffset WallClock) _countedFrom = (grant.CountedFrom, clock.GetUtcNow() - clock.GetElapsedTime(grant.CountedFrom));
 
-    /// <summary>Renews the lease until it is lost or about to be. Returns null after a cancellation: an exception would delay the release.</summary>
+    /// <summary>Renews the lease until it's lost or about to be lost. Returns null if canceled, because an exception would delay the release.</summary>
     public async Task<LeaseLoss?> UntilLostAsync(CancellationToken cancellationToken)
     {
         var next = times.Renewal;
@@ -55,10 +53,13 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
         }
     }
 
-    /// <summary>The time since the TTL was last set.</summary>
-    public TimeSpan Passed => TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_countedFrom.Timestamp).Ticks, (clock.GetUtcNow() - _countedFrom.WallClock).Ticks));
+    /// <summary>Gets the time since the TTL was last set.</summary>
+    public TimeSpan Passed =>
+        TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_countedFrom.Timestamp).Ticks, (clock.GetUtcNow() - _countedFrom.WallClock).Ticks));
 
-    /// <summary>Waits until this time has passed, or until a cancellation. Returns false if the warning is due first.</summary>
+    /// <summary>
+    /// Waits until <see cref="Passed"/> reaches <paramref name="moment"/>. Returns false if canceled, or if the command must be stopped first.
+    /// </summary>
     private async Task<bool> ReachesAsync(TimeSpan moment, CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
@@ -78,11 +79,11 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
     {
         var left = (moment < times.Warning ? moment : times.Warning) - passed;
 
-        // Timers count whole milliseconds. A time that is rounded down to 0 would cause a busy loop.
+        // Timers have a resolution of one millisecond. A delay that is rounded down to 0 would cause a busy loop.
         return TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, LongestSleep.Ticks));
     }
 
-    /// <summary>Returns null if the warning is due and there is no answer.</summary>
+    /// <summary>Renews the lease and returns whether it's still valid. Returns null if there is no reply before the command must be stopped.</summary>
     private async Task<bool?> RenewInTimeAsync(CancellationToken cancellationToken)
     {
         var left = times.Warning - Passed;

@@ -4,8 +4,8 @@ using RedisLocking.Cli.Output;
 namespace RedisLocking.Cli.Measuring;
 
 /// <summary>
-/// Measures the operations that <c>run</c> uses: renewals of a lease, and a lock that passes between two connections, while the
-/// other one waits. Only one operation runs at a time, because this measures latency and not throughput.
+/// Measures the operations that <c>run</c> uses: lease renewals, and handoffs of a lock between two connections. It measures latency instead of throughput,
+/// so only one operation runs at a time.
 /// </summary>
 internal sealed class Bench(ILockBackend one, ILockBackend other, TimeProvider clock)
 {
@@ -40,7 +40,8 @@ internal sealed class Bench(ILockBackend one, ILockBackend other, TimeProvider c
 
     private async Task<List<TimeSpan>> HandOffsAsync(TimeSpan length, CancellationToken cancellationToken)
     {
-        var (holder, waiter) = (one, other);
+        var holder = one;
+        var waiter = other;
         var held = await AcquireAsync(holder, cancellationToken).ConfigureAwait(false);
         try
         {
@@ -63,7 +64,9 @@ internal sealed class Bench(ILockBackend one, ILockBackend other, TimeProvider c
         }
     }
 
-    /// <summary>Repeats the measurement for this time, at least once. The first calls do not count, because they compile code and connect.</summary>
+    /// <summary>
+    /// Repeats a measurement for the given duration, at least once. The warm-up calls are discarded, because they include JIT compilation and connecting.
+    /// </summary>
     private async Task<List<TimeSpan>> RepeatAsync(TimeSpan length, Func<Task<TimeSpan>> measure)
     {
         var began = clock.GetTimestamp();
@@ -78,7 +81,8 @@ internal sealed class Bench(ILockBackend one, ILockBackend other, TimeProvider c
     }
 
     private async Task<GrantedLease> AcquireAsync(ILockBackend backend, CancellationToken cancellationToken) =>
-        await backend.AcquireAsync(new LockRequest(_name, Ttl, Ttl / 2, "redislock bench"), cancellationToken).ConfigureAwait(false) ?? throw Gone();
+        await backend.AcquireAsync(new LockRequest(_name, Ttl, Ttl / 2, "redislock bench"), cancellationToken).ConfigureAwait(false)
+            ?? throw Gone();
 
-    private static FailedException Gone() => FailedException.Lost("the lock of the measurement was taken away.");
+    private static FailedException Gone() => FailedException.Lost("the lock of the benchmark was lost.");
 }

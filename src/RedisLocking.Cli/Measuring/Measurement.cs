@@ -3,16 +3,16 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Measuring;
 
-/// <summary>The result of <c>bench</c>. Durations are in seconds.</summary>
-/// <param name="RoundTrip">A command to the store and its answer.</param>
-/// <param name="HandOff">The time from the release on one connection to the lease on the other.</param>
-/// <param name="ShortestTtl">With a shorter TTL, late answers may end a lease.</param>
+/// <summary>Represents the result of <c>bench</c>. Durations are in seconds.</summary>
+/// <param name="RoundTrip">The time from sending a command to receiving its reply.</param>
+/// <param name="HandOff">The time from the release on one connection to the acquisition on the other.</param>
+/// <param name="ShortestTtl">The minimum recommended TTL. With a shorter one, late replies can cause a lease to be lost.</param>
 internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, double ShortestTtl)
 {
-    // A renewal is due after a third of the TTL. This leaves time for twenty slow round trips after it.
+    // A renewal is due after a third of the TTL, which leaves time for twenty slow round trips.
     private const int SlowRoundTrips = 30;
 
-    // Common TTLs. Below a second, the pauses of a busy machine matter more than the store.
+    // Common TTLs, in seconds. Below a second, the pauses of a busy machine matter more than the store's latency.
     private static readonly double[] Steps = [1, 2, 5, 10, 30, 60, 300, 900, 3600];
 
     public static Measurement Of(List<TimeSpan> roundTrips, List<TimeSpan> handOffs)
@@ -21,15 +21,15 @@ internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, d
         return new(roundTrip, Percentiles.Of(handOffs), ShortestTtlOf(roundTrip.P99));
     }
 
-    /// <summary>The text for a terminal.</summary>
+    /// <summary>Gets the text for a terminal.</summary>
     [JsonIgnore]
     public string Text =>
         $"""
         round trip  p50 {Rounded(RoundTrip.P50)}, p99 {Rounded(RoundTrip.P99)} ({RoundTrip.Count} renewals)
-        hand-off    p50 {Rounded(HandOff.P50)}, p99 {Rounded(HandOff.P99)} ({HandOff.Count}, from one connection's release to the other's lease)
-        TTL         {DurationText.Format(TimeSpan.FromSeconds(ShortestTtl))} or longer: thirty slow round trips fit into it, so some may fail. 30s, the default, suits most jobs:
-                    a shorter TTL frees the lock sooner after a crash, and loses it sooner if the store is down.
-                    In production, do not go below 3s, because one slow call may take 2s.
+        handoff     p50 {Rounded(HandOff.P50)}, p99 {Rounded(HandOff.P99)} ({HandOff.Count}, from one connection's release to the other's lease)
+        TTL         {DurationText.Format(TimeSpan.FromSeconds(ShortestTtl))} or longer: thirty slow round trips fit into it, so some can fail.
+                    The default of 30s suits most jobs. A shorter TTL releases the lock sooner after a crash, and loses it sooner in an outage.
+                    In production, do not go below 3s, because one slow call can take 2s.
         """;
 
     public static double ShortestTtlOf(double slowRoundTrip) => Steps.FirstOrDefault(step => step >= SlowRoundTrips * slowRoundTrip, Steps[^1]);

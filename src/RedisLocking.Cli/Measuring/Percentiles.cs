@@ -1,8 +1,9 @@
 namespace RedisLocking.Cli.Measuring;
 
-/// <summary>Measured durations, in seconds.</summary>
+/// <summary>Represents the count and percentiles of measured durations, in seconds.</summary>
 internal sealed record Percentiles(int Count, double P50, double P99)
 {
+    /// <summary>Sorts the durations and calculates their percentiles.</summary>
     /// <exception cref="InvalidOperationException">Nothing was measured.</exception>
     public static Percentiles Of(List<TimeSpan> times)
     {
@@ -12,6 +13,7 @@ internal sealed record Percentiles(int Count, double P50, double P99)
         return new(times.Count, At(times, 0.5), At(times, 0.99));
     }
 
-    // The nearest rank, so the result is always a measured value.
-    private static double At(List<TimeSpan> sorted, double part) => sorted[Math.Max((int)Math.Ceiling(part * sorted.Count), 1) - 1].TotalSeconds;
+    // Use the nearest-rank method, so that the result is always a measured value.
+    private static double At(List<TimeSpan> sorted, double part) =>
+        sorted[Math.Max((int)Math.Ceiling(part * sorted.Count), 1) - 1].TotalSeconds;
 }

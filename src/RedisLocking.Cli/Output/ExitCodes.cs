@@ -1,8 +1,8 @@
 namespace RedisLocking.Cli.Output;
 
 /// <summary>
-/// The exit codes of redislock, if it does not return that of the command. Codes below 79 are from sysexits.h, and those above 100 are
-/// those of shells and GNU timeout.
+/// Defines the exit codes that redislock returns when it doesn't return the exit code of the command. Codes from 64 to 78 follow sysexits.h, and codes
+/// above 100 follow shells and GNU timeout.
 /// </summary>
 internal static class ExitCodes
 {
@@ -11,22 +11,22 @@ internal static class ExitCodes
     /// <summary><c>break</c>: the lock had no holder.</summary>
     public const int NothingHeld = 1;
 
-    /// <summary>EX_USAGE.</summary>
+    /// <summary>EX_USAGE: the command line is invalid.</summary>
     public const int Usage = 64;
 
-    /// <summary>EX_UNAVAILABLE: the store did not answer, so the result is unknown.</summary>
+    /// <summary>EX_UNAVAILABLE: the store didn't respond, so the result is unknown.</summary>
     public const int Unavailable = 69;
 
-    /// <summary>EX_SOFTWARE: a mistake in redislock itself.</summary>
+    /// <summary>EX_SOFTWARE: an internal error in redislock.</summary>
     public const int Internal = 70;
 
-    /// <summary>EX_TEMPFAIL: somebody else holds the lock.</summary>
+    /// <summary>EX_TEMPFAIL: another caller holds the lock.</summary>
     public const int Conflict = 75;
 
-    /// <summary>The lease has ended: while the command ran, or before a renewal or a release.</summary>
+    /// <summary>The lease was lost while the command ran, or before a renewal or a release.</summary>
     public const int Lost = 76;
 
-    /// <summary>EX_NOPERM: the API key of the lock service is missing or wrong, or does not allow this.</summary>
+    /// <summary>EX_NOPERM: the API key for the lock service is missing, is invalid, or doesn't allow the operation.</summary>
     public const int Refused = 77;
 
     /// <summary>EX_CONFIG: a check of <c>doctor</c> has failed.</summary>
@@ -39,6 +39,6 @@ internal static class ExitCodes
 
     public const int NotFound = 127;
 
-    /// <summary>Ended by a signal.</summary>
+    /// <summary>Returns the exit code of a process that was terminated by a signal.</summary>
     public static int OfSignal(int signal) => 128 + signal;
 }

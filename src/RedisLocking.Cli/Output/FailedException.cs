@@ -1,9 +1,9 @@
 namespace RedisLocking.Cli.Output;
 
-/// <summary>The command line cannot be carried out. Has one line for the user, and the exit code.</summary>
+/// <summary>The exception that is thrown when a command fails. It contains a one-line message for the user, and the exit code.</summary>
 /// <param name="exitCode">One of <see cref="ExitCodes"/>.</param>
-/// <param name="code">A word that names the failure, for programs.</param>
-/// <param name="message">The line.</param>
+/// <param name="code">The machine-readable error code.</param>
+/// <param name="message">The message.</param>
 internal sealed class FailedException(int exitCode, string code, string message) : Exception(message)
 {
     public int ExitCode => exitCode;

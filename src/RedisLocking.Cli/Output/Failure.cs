@@ -2,10 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Cli.Output;
 
-/// <summary>A failure as <c>--json</c> writes it to standard error.</summary>
+/// <summary>Represents an error as <c>--json</c> writes it to standard error.</summary>
 internal sealed record Failure(string Error, string Message, int ExitCode)
 {
-    /// <summary>Turns an exception into a failure for the caller of redislock.</summary>
+    /// <summary>Converts an exception to the error that redislock reports.</summary>
     public static Failure Of(Exception exception) => exception switch
     {
         FailedException failed => new(failed.Code, failed.Message, failed.ExitCode),
@@ -13,14 +13,14 @@ internal sealed record Failure(string Error, string Message, int ExitCode)
         LockUnavailableException unavailable => new("unavailable", unavailable.Message, ExitCodes.Unavailable),
         LockLostException lost => new("lost", lost.Message, ExitCodes.Lost),
         ArgumentException argument => new("usage", WithoutParameter(argument), ExitCodes.Usage),
-        _ => new("internal", $"this should not have happened: {exception.GetType().Name}: {exception.Message}", ExitCodes.Internal),
+        _ => new("internal", $"unexpected error: {exception.GetType().Name}: {exception.Message}", ExitCodes.Internal),
     };
 
-    /// <summary>The message on one line, also if a store or a server sent several.</summary>
+    /// <summary>Gets the message on one line, even if Redis or the lock service sent multiple lines.</summary>
     [JsonIgnore]
     public string Line => string.Join(' ', Message.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
 
-    // The name of the parameter is the library's, and not a part of the command line.
+    // The parameter name refers to the library's API, and doesn't appear on the command line.
     private static string WithoutParameter(ArgumentException argument)
     {
         var end = argument.ParamName is null ? -1 : argument.Message.IndexOf($" (Parameter '{argument.ParamName}')", StringComparison.Ordinal);

@@ -6,15 +6,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RedisLocking.Cli.Output;
 
-/// <summary>Writes the results of a command: as text for a person, or as one JSON line each with <c>--json</c>.</summary>
+/// <summary>Writes the output of a command: as text, or with <c>--json</c> as one line of JSON for each result.</summary>
 /// <param name="json">Whether to write JSON.</param>
-/// <param name="output">Gets the results.</param>
-/// <param name="error">Gets the failures and the events.</param>
+/// <param name="output">The writer for results.</param>
+/// <param name="error">The writer for errors, events and notes.</param>
 internal sealed class Report(bool json, TextWriter output, TextWriter error)
 {
     public bool IsJson => json;
 
-    /// <summary>Whether a person reads the output. Only then it has tables and colours.</summary>
+    /// <summary>Gets a value indicating whether the output is text on a terminal. Tables and colors are used only then.</summary>
     public bool IsForPerson => !json && !Console.IsOutputRedirected;
 
     public TextWriter Output => output;
@@ -23,8 +23,8 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     public void Result<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Text(value, type) : text());
 
     /// <summary>
-    /// Writes an event while the command uses standard output. Only for JSON. Without it, the code for JSON is not even loaded,
-    /// because that takes as long as a hand-off between two machines.
+    /// Writes a JSON event to standard error, because the child process uses standard output. Without <c>--json</c>, the JSON code isn't even loaded,
+    /// because loading it takes as long as a handoff between two machines.
     /// </summary>
     public void Event<T>(T value, Func<JsonTypeInfo<T>> type)
     {
@@ -32,14 +32,14 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
             error.WriteLine(Text(value, type()));
     }
 
-    /// <summary>Writes a note for a person. Programs get the same from the results.</summary>
+    /// <summary>Writes a note to standard error. It's omitted with <c>--json</c>, where the results contain the same information.</summary>
     public void Note(string text)
     {
         if (!json)
             error.WriteLine($"redislock: {text}");
     }
 
-    /// <summary>Writes the reason of a failure.</summary>
+    /// <summary>Writes an error.</summary>
     /// <returns>The exit code.</returns>
     public int Fail(Failure failure)
     {
@@ -50,7 +50,7 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     private static string Text<T>(T value, JsonTypeInfo<T> type)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        // The output is not part of a web page, so an apostrophe needs no escape.
+        // The output isn't embedded in HTML, so characters such as apostrophes don't need to be escaped.
         using (var writer = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
             JsonSerializer.Serialize(writer, value, type);
         return Encoding.UTF8.GetString(bytes.WrittenSpan);

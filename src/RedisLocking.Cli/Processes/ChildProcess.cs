@@ -5,7 +5,7 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Processes;
 
-/// <summary>The command, started in its own session, with redislock's standard streams.</summary>
+/// <summary>Represents the running command. It has a separate session, and shares the standard streams of redislock.</summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class ChildProcess
 {
@@ -15,24 +15,25 @@ internal sealed class ChildProcess
         Exited = exited;
     }
 
-    /// <summary>The process id, which is also the id of its process group.</summary>
+    /// <summary>Gets the process ID, which is also the ID of its process group.</summary>
     public int Id { get; }
 
-    /// <summary>The exit code. If a signal ended the process, 128 plus the number of the signal.</summary>
+    /// <summary>Gets a task for the exit code. If a signal terminated the process, it's 128 plus the signal number.</summary>
     public Task<int> Exited { get; }
 
-    /// <summary>Whether any process of the group still runs, such as a child that the command left behind.</summary>
+    /// <summary>Gets a value indicating whether any process in the group is still running, such as a child that the command left behind.</summary>
     public bool IsGroupAlive => Posix.Send(-Id, 0) == 0;
 
-    /// <summary>Starts the command with redislock's environment and these variables. The watchdog guards it from the beginning.</summary>
-    /// <exception cref="FailedException">The system refused to start it: 126 or 127.</exception>
+    /// <summary>Starts the command with the environment of redislock plus the given variables, and registers it with the watchdog.</summary>
+    /// <exception cref="FailedException">The command couldn't be started. The exit code is 126 or 127.</exception>
     public static ChildProcess Start(CommandLine command, IReadOnlyDictionary<string, string> variables, Watchdog watchdog)
     {
-        var (arguments, environment) = (OriginalBytes.OfArguments(command.Arguments), OriginalBytes.OfVariables(EnvironmentWith(variables)));
+        var arguments = OriginalBytes.OfArguments(command.Arguments);
+        var environment = OriginalBytes.OfVariables(EnvironmentWith(variables));
         using var spawn = new Spawn().WithDefault(Posix.Pipe);
         var (pid, error, exited) = spawn.Start(command.Path, arguments, environment);
 
-        // A script without #! is run by the shell, as execvp does.
+        // Run a script without a #! line in the shell, as execvp does.
         if (error == Posix.NotAProgram)
             (pid, error, exited) = spawn.Start("/bin/sh", [.. OriginalBytes.Encode(["sh", command.Path]), .. arguments.Skip(1)], environment);
         if (error == 0)
@@ -40,15 +41,19 @@ internal sealed class ChildProcess
         return error switch
         {
             0 => new ChildProcess(pid, exited),
-            Posix.NoSuchFile => throw new FailedException(ExitCodes.NotFound, "not-found", $"'{command.Path}' could not be started: the file, or the interpreter in its first line, does not exist."),
-            _ => throw new FailedException(ExitCodes.NotExecutable, "not-executable", $"'{command.Path}' could not be started: {Marshal.GetPInvokeErrorMessage(error)}."),
+            Posix.NoSuchFile =>
+                throw new FailedException(
+                    ExitCodes.NotFound, "not-found", $"'{command.Path}' could not be started: the file, or the interpreter in its first line, does not exist."),
+            _ =>
+                throw new FailedException(
+                    ExitCodes.NotExecutable, "not-executable", $"'{command.Path}' could not be started: {Marshal.GetPInvokeErrorMessage(error)}."),
         };
     }
 
-    /// <summary>Sends a signal to the whole group. A group that has ended gets none, because its id is not reused so soon.</summary>
+    /// <summary>Sends a signal to the process group. It has no effect if the group has exited, because its ID isn't reused that soon.</summary>
     public void Signal(int signal) => _ = Posix.Send(-Id, signal);
 
-    // A loop, because the first query over structs would have to be compiled while others wait for the lock.
+    // This uses a loop, because the first LINQ query over structs would be JIT-compiled while other processes wait for the lock.
     private static List<string> EnvironmentWith(IReadOnlyDictionary<string, string> variables)
     {
         var environment = new List<string>();

@@ -5,10 +5,9 @@ using RedisLocking.Cli.Output;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>
-/// Waits for the end of every child process, so that no zombie remains. If redislock is the first process of a container, it also
-/// gets the orphans of other processes, and must wait for those too.
+/// Reaps every child process, so that no zombies remain. If redislock is PID 1 in a container, it also inherits and reaps orphaned processes.
 /// </summary>
-/// <remarks>No other code in this process may wait for children. .NET's <c>Process</c> would miss the end of its own.</remarks>
+/// <remarks>No other code in this process can wait for children. For example, .NET's <c>Process</c> would miss the exit of its child.</remarks>
 [UnsupportedOSPlatform("windows")]
 internal static class Children
 {
@@ -20,25 +19,26 @@ internal static class Children
     private static bool _isWaiting;
 
     /// <summary>Starts a process.</summary>
-    /// <returns>The process id, an errno or 0, and the exit code. If a signal ended the process, that is 128 plus the number of the signal.</returns>
+    /// <returns>The process ID, an errno or 0, and a task for the exit code. If a signal terminated the process, it's 128 plus the signal number.</returns>
     public static (int Pid, int Error, Task<int> Exited) Start(Func<(int Pid, int Error)> spawn)
     {
-        // With the gate held, so that the process is registered before its end is handled.
+        // Hold the lock, so that the process is registered before its exit is handled.
         lock (Gate)
         {
             var (pid, error) = spawn();
             if (error != 0)
                 return (pid, error, Task.FromResult(0));
 
-            var exited = Started[pid] = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+            Started[pid] = exited;
             if (!_isWaiting)
-                new Thread(WaitForAll) { IsBackground = true, Name = "Ends of children" }.Start();
+                new Thread(WaitForAll) { IsBackground = true, Name = "Child process reaper" }.Start();
             _isWaiting = true;
             return (pid, error, exited.Task);
         }
     }
 
-    // A process without children has no other descendants either, so it gets no orphans until it starts the next child.
+    // The thread stops when there are no children. There are no other descendants then, so no orphans can appear until the next child starts.
     private static void WaitForAll()
     {
         while (true)
@@ -47,12 +47,12 @@ internal static class Children
             lock (Gate)
             {
                 if (pid < 0)
-                    (pid, status) = Wait(DoNotWait); // A child may have been started in between.
+                    (pid, status) = Wait(DoNotWait); // A child might have been started in the meantime.
                 if (pid < 0)
                 {
                     _isWaiting = false;
                     foreach (var missed in Started.Values)
-                        missed.SetException(new InvalidOperationException($"The end of a process was missed: {Marshal.GetLastPInvokeErrorMessage()}."));
+                        missed.SetException(new InvalidOperationException($"The exit of a child process was missed: {Marshal.GetLastPInvokeErrorMessage()}."));
                     Started.Clear();
                     return;
                 }
@@ -63,7 +63,7 @@ internal static class Children
         }
     }
 
-    /// <summary>Waits for the next child that ends. Returns -1 if there are no children.</summary>
+    /// <summary>Waits for the next child to exit. The process ID is -1 if there are no children.</summary>
     private static (int Pid, int Status) Wait(int options)
     {
         int pid, status;
@@ -73,6 +73,10 @@ internal static class Children
         return (pid, status);
     }
 
-    // The low seven bits are the signal, and the next byte is the exit code.
-    private static int ExitCode(int status) => (status & 0x7F) is var signal and not 0 ? ExitCodes.OfSignal(signal) : (status >> 8) & 0xFF;
+    private static int ExitCode(int status)
+    {
+        // The low seven bits are the signal, and the next byte is the exit code.
+        var signal = status & 0x7F;
+        return signal != 0 ? ExitCodes.OfSignal(signal) : (status >> 8) & 0xFF;
+    }
 }

@@ -3,15 +3,15 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Processes;
 
-/// <summary>A command whose file was found and is executable.</summary>
-/// <param name="Path">The program's file.</param>
+/// <summary>Represents a command whose file exists and is executable.</summary>
+/// <param name="Path">The path of the executable.</param>
 /// <param name="Arguments">The arguments. The first is the name as it was typed.</param>
 [UnsupportedOSPlatform("windows")]
 internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
 {
     private const string UsualPath = "/usr/local/bin:/usr/bin:/bin";
 
-    /// <summary>Finds the program like a shell, before a lock is taken for it.</summary>
+    /// <summary>Resolves the executable like a shell. Call it before the lock is acquired.</summary>
     /// <exception cref="FailedException">The file does not exist (127) or is not executable (126).</exception>
     public static CommandLine Find(IReadOnlyList<string> words)
     {
@@ -26,12 +26,17 @@ internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
         new(ExitCodes.NotExecutable, "not-executable", $"'{name}' is not executable.");
 
     public static FailedException NotFound(string name) =>
-        new(ExitCodes.NotFound, "not-found", name.Contains('/', StringComparison.Ordinal) ? $"there is no command '{name}'." : $"there is no command '{name}' in PATH.");
+        new(ExitCodes.NotFound, "not-found", $"command '{name}' was not found{(name.Contains('/', StringComparison.Ordinal) ? "" : " in PATH")}.");
 
-    private static IEnumerable<string> Candidates(string name) =>
-        name.Length == 0 ? []
-        : name.Contains('/', StringComparison.Ordinal) ? [name]
-        : (Environment.GetEnvironmentVariable("PATH") ?? UsualPath).Split(':').Select(folder => System.IO.Path.Combine(folder.Length == 0 ? "." : folder, name));
+    private static IEnumerable<string> Candidates(string name)
+    {
+        if (name.Length == 0)
+            return [];
+        if (name.Contains('/', StringComparison.Ordinal))
+            return [name];
+        var directories = (Environment.GetEnvironmentVariable("PATH") ?? UsualPath).Split(':');
+        return directories.Select(directory => System.IO.Path.Combine(directory.Length == 0 ? "." : directory, name));
+    }
 
     private static bool IsExecutable(string path) => Posix.Access(path, Posix.MayExecute) == 0;
 }

@@ -3,12 +3,13 @@ using System.Text;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>
-/// Gives the command its arguments and variables as redislock has got them. .NET turns bytes that are not UTF-8 into U+FFFD, so a file name
-/// in Latin-1 would name another file. Linux keeps the originals.
+/// Restores the original bytes of arguments and environment variables for the command. .NET replaces invalid UTF-8 with U+FFFD, so a Latin-1 file name
+/// would refer to a different file. Linux provides the originals in <c>/proc</c>.
 /// </summary>
 internal static class OriginalBytes
 {
-    /// <param name="arguments">They are the last words of redislock's own command line.</param>
+    /// <summary>Returns the original bytes of the command's arguments.</summary>
+    /// <param name="arguments">The arguments, which are the last arguments of redislock's command line.</param>
     public static List<byte[]> OfArguments(IReadOnlyList<string> arguments)
     {
         var bytes = Encode(arguments);
@@ -24,7 +25,8 @@ internal static class OriginalBytes
         return bytes;
     }
 
-    /// <param name="variables">Each is <c>NAME=value</c>.</param>
+    /// <summary>Returns the original bytes of environment variables.</summary>
+    /// <param name="variables">The variables, in the format <c>NAME=value</c>.</param>
     public static List<byte[]> OfVariables(IReadOnlyList<string> variables)
     {
         var bytes = Encode(variables);
@@ -32,7 +34,9 @@ internal static class OriginalBytes
         {
             for (var index = 0; index < bytes.Count; index++)
             {
-                if (variables[index].Contains('\uFFFD', StringComparison.Ordinal) && own.Find(one => HaveSameAscii(one, bytes[index])) is { } original)
+                if (!variables[index].Contains('\uFFFD', StringComparison.Ordinal))
+                    continue;
+                if (own.Find(entry => HaveSameAscii(entry, bytes[index])) is { } original)
                     bytes[index] = original;
             }
         }
@@ -44,7 +48,7 @@ internal static class OriginalBytes
 
     private static bool HasReplacement(IReadOnlyList<string> texts) => texts.Any(static text => text.Contains('\uFFFD', StringComparison.Ordinal));
 
-    // Decoders differ in how many characters they make of invalid bytes.
+    // Compare only the ASCII bytes, because decoders produce different numbers of replacement characters for invalid bytes.
     private static bool HaveSameAscii(byte[] one, byte[] other) => one.Where(Ascii.IsValid).SequenceEqual(other.Where(Ascii.IsValid));
 
     private static List<byte[]>? Read(string file)
@@ -52,7 +56,7 @@ internal static class OriginalBytes
         if (!File.Exists(file))
             return null;
 
-        // Each entry ends with a zero.
+        // Each entry is null-terminated.
         var all = File.ReadAllBytes(file);
         List<byte[]> entries = [];
         for (int start = 0, end; (end = Array.IndexOf(all, (byte)0, start)) >= 0; start = end + 1)

@@ -4,8 +4,8 @@ using System.Runtime.Versioning;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>
-/// POSIX functions that .NET does not offer: starting a process in its own session, and signals to a group. The constants
-/// are those of Linux (glibc and musl) and of macOS.
+/// Declares the POSIX functions that .NET doesn't expose, for starting a process in a new session and signaling a process group. The constants are valid
+/// for Linux (glibc and musl) and macOS.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal static partial class Posix

@@ -4,11 +4,11 @@ using System.Runtime.Versioning;
 
 namespace RedisLocking.Cli.Processes;
 
-/// <summary>Passes signals to a callback, instead of letting them end redislock.</summary>
+/// <summary>Passes signals to a callback, instead of letting them terminate redislock.</summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class Signals : IDisposable
 {
-    // The terminal's ^Z would stop redislock and its renewals, while the command runs on in its own session.
+    // Ctrl+Z would suspend redislock and its renewals, while the command continues to run in its separate session.
     private static readonly PosixSignal[] Refused = [PosixSignal.SIGTSTP];
 
     private readonly List<PosixSignalRegistration> _registrations = [];
@@ -17,13 +17,13 @@ internal sealed class Signals : IDisposable
     {
     }
 
-    /// <summary>The signals that end a program.</summary>
+    /// <summary>Gets the signals that terminate a program.</summary>
     public static IReadOnlyList<int> Ending { get; } = [Posix.Int, Posix.Term, Posix.Hup, Posix.Quit];
 
-    /// <summary>The same, and the two signals that have no fixed meaning.</summary>
+    /// <summary>Gets the terminating signals and the two user-defined signals.</summary>
     public static IReadOnlyList<int> Forwarded { get; } = [.. Ending, Posix.Usr1, Posix.Usr2];
 
-    /// <summary>Handles signals until it is disposed. A signal that was already ignored at the start, as with <c>nohup</c>, stays ignored.</summary>
+    /// <summary>Handles signals until the result is disposed. A signal that was ignored at startup, as with <c>nohup</c>, remains ignored.</summary>
     public static Signals Listen(IEnumerable<int> signals, Action<int> received)
     {
         var ignored = Ignored();
@@ -43,11 +43,14 @@ internal sealed class Signals : IDisposable
 
     public void Dispose() => _registrations.ForEach(one => one.Dispose());
 
-    // Bit n - 1 stands for signal n. Other systems do not provide this.
+    // In the SigIgn mask, bit n - 1 represents signal n. Only Linux provides the mask.
     private static HashSet<int> Ignored()
     {
         const string line = "SigIgn:";
-        if (!OperatingSystem.IsLinux() || File.ReadLines("/proc/self/status").FirstOrDefault(text => text.StartsWith(line, StringComparison.Ordinal)) is not { } text)
+        if (!OperatingSystem.IsLinux())
+            return [];
+        var text = File.ReadLines("/proc/self/status").FirstOrDefault(candidate => candidate.StartsWith(line, StringComparison.Ordinal));
+        if (text is null)
             return [];
         var mask = ulong.Parse(text.AsSpan(line.Length).Trim(), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         return [.. Enumerable.Range(1, 64).Where(signal => (mask & (1UL << (signal - 1))) != 0)];

@@ -5,13 +5,13 @@ using System.Runtime.Versioning;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>
-/// Starts a program in its own session, which is also its own process group. A signal then reaches the whole group, and signals of the
-/// terminal do not. .NET's <c>Process</c> offers neither.
+/// Starts a program in a new session, and therefore in a new process group. The whole group can then be signaled, and doesn't receive signals from the
+/// terminal. .NET's <c>Process</c> supports neither.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class Spawn : IDisposable
 {
-    // Larger than the structs of all these systems (the largest is glibc's, with 336 bytes).
+    // This is larger than the structs on all supported systems. The largest is glibc's, with 336 bytes.
     private const int StructSize = 1024;
     private const int WriteOnly = 1;
 
@@ -27,7 +27,7 @@ internal sealed class Spawn : IDisposable
         Check(Posix.ActionsInit(_actions));
     }
 
-    /// <summary>Resets a signal for the program. .NET ignores SIGPIPE, and the program would inherit this: <c>yes | head</c> would not end.</summary>
+    /// <summary>Restores the default action of a signal. .NET ignores SIGPIPE, and if the program inherited that, <c>yes | head</c> would never exit.</summary>
     public Spawn WithDefault(int signal)
     {
         Check(Posix.NoSignals(_signals));
@@ -46,7 +46,7 @@ internal sealed class Spawn : IDisposable
         return this;
     }
 
-    /// <summary>Lets the program read from this handle, and discards its output.</summary>
+    /// <summary>Redirects the standard input of the program to the given handle, and discards its output.</summary>
     public Spawn WithInput(SafeHandle input)
     {
         Check(Posix.ActionsDuplicate(_actions, input, 0));
@@ -56,11 +56,12 @@ internal sealed class Spawn : IDisposable
     }
 
     /// <summary>Starts the program.</summary>
-    /// <returns>The id of the process and its group, 0, and its exit code. Or an errno.</returns>
+    /// <returns>The ID of the process and its group, an errno or 0, and a task for the exit code.</returns>
     public (int Pid, int Error, Task<int> Exited) Start(string path, List<byte[]> arguments, List<byte[]> environment)
     {
         Check(Posix.AttributesSetFlags(_attributes, _flags));
-        var (words, variables) = (ToTexts(arguments), ToTexts(environment));
+        var words = ToTexts(arguments);
+        var variables = ToTexts(environment);
         return Children.Start(() =>
         {
             var error = Posix.Spawn(out var pid, path, _actions, _attributes, words, variables);
@@ -79,13 +80,14 @@ internal sealed class Spawn : IDisposable
             NativeMemory.Free((void*)text);
     }
 
-    // As C wants them: each text ends with a zero, and the list with a null pointer.
+    // Creates a C string array: each string is null-terminated, and the array ends with a null pointer.
     private unsafe nint[] ToTexts(List<byte[]> texts)
     {
         var pointers = new nint[texts.Count + 1];
         for (var index = 0; index < texts.Count; index++)
         {
-            _texts.Add(pointers[index] = (nint)NativeMemory.AllocZeroed((nuint)texts[index].Length + 1));
+            pointers[index] = (nint)NativeMemory.AllocZeroed((nuint)texts[index].Length + 1);
+            _texts.Add(pointers[index]);
             Marshal.Copy(texts[index], 0, pointers[index], texts[index].Length);
         }
 

@@ -6,18 +6,18 @@ using System.Text;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>
-/// Kills the command if redislock itself is killed. A shell waits at a pipe whose other end only redislock has. A line on the pipe
-/// means that the command has ended. If the pipe closes without one, redislock has ended, and the shell kills the whole group.
+/// Kills the command if redislock is killed. A shell reads from a pipe that only redislock can write to. A final line on the pipe means that the command
+/// has exited. If the pipe closes without that line, redislock has died, and the shell kills the process group.
 /// </summary>
 /// <remarks>
-/// A parent-death signal would reach only the command and not its children, exists only on Linux, and depends on the thread that
-/// started the command. One gap remains: if SIGKILL arrives in the microseconds between the start of the command and
-/// <see cref="Guard"/>, the command runs on. A parent-death signal has the same gap.
+/// A parent-death signal would reach only the command and not its children, exists only on Linux, and depends on the thread that started the command. One
+/// race remains: if SIGKILL arrives in the microseconds between the start of the command and <see cref="Guard"/>, the command continues to run. A
+/// parent-death signal has the same race.
 /// </remarks>
 [UnsupportedOSPlatform("windows")]
 internal sealed class Watchdog : IDisposable
 {
-    // The script does not contain the word redislock, because a kill by pattern would end it too.
+    // The script must not contain the word redislock, or killing redislock by pattern would also kill the watchdog.
     private const string Script = "read -r ready && read -r group && { read -r ended || kill -s KILL -- \"-$group\"; }";
 
     private readonly AnonymousPipeServerStream _pipe;
@@ -33,23 +33,24 @@ internal sealed class Watchdog : IDisposable
         pipe.DisposeLocalCopyOfClientHandle();
         if (error == 0)
         {
-            // The first write compiles the code, so that the important one is fast.
+            // The first write triggers JIT compilation, so that the time-critical write in Guard is fast.
             var watchdog = new Watchdog(pipe);
             watchdog.Say("ready");
             return watchdog;
         }
         pipe.Dispose();
-        throw new InvalidOperationException($"/bin/sh, which ends the command when redislock is killed, could not be started (errno {error.ToString(CultureInfo.InvariantCulture)}).");
+        throw new InvalidOperationException(
+            $"/bin/sh, which stops the command if redislock is killed, could not be started (errno {error.ToString(CultureInfo.InvariantCulture)}).");
     }
 
-    /// <summary>From now on, this group does not outlive redislock.</summary>
+    /// <summary>Ensures that the given process group doesn't outlive redislock.</summary>
     public void Guard(int group)
     {
         Say(group.ToString(CultureInfo.InvariantCulture));
         _guards = true;
     }
 
-    /// <summary>The command has ended or was never started. Processes that it left running on purpose keep running.</summary>
+    /// <summary>Stops the watchdog after the command has exited or failed to start. Background processes that the command left continue to run.</summary>
     public void Dispose()
     {
         if (_guards)

@@ -4,8 +4,8 @@ using RedisLocking.Cli.Backends;
 namespace RedisLocking.Cli.Redis;
 
 /// <summary>
-/// Finds events by reading the locks again and again, because Redis sends no events for locks. A lease that begins and ends between two
-/// reads is not seen, and the reason of an end is unknown.
+/// Derives events by polling the locks, because Redis sends no lock events. A lease that starts and ends between two polls is missed, and the reason why a
+/// lease ended is unknown.
 /// </summary>
 internal sealed class LockDifferences(Func<CancellationToken, IAsyncEnumerable<LockSeen>> list, TimeProvider clock)
 {
@@ -22,11 +22,11 @@ internal sealed class LockDifferences(Func<CancellationToken, IAsyncEnumerable<L
         }
     }
 
-    /// <summary>The ends come first, because a lock that was handed off ended for one holder before it began for the next.</summary>
+    /// <summary>Returns the differences between two polls. Ended leases come first, because in a handoff one lease ends before the next starts.</summary>
     private static IEnumerable<EventSeen> Between(Dictionary<string, EventSeen> before, Dictionary<string, EventSeen> now, DateTimeOffset at) =>
     [
-        .. before.Where(one => !now.ContainsKey(one.Key)).Select(one => one.Value with { Type = "ended", At = at }),
-        .. now.Where(one => !before.ContainsKey(one.Key)).Select(one => one.Value with { At = at }),
+        .. before.Where(pair => !now.ContainsKey(pair.Key)).Select(pair => pair.Value with { Type = "ended", At = at }),
+        .. now.Where(pair => !before.ContainsKey(pair.Key)).Select(pair => pair.Value with { At = at }),
     ];
 
     private async Task<Dictionary<string, EventSeen>> LookAsync(CancellationToken cancellationToken)

@@ -4,7 +4,7 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Cli.Redis;
 
-/// <summary>Locks in Redis, through the library.</summary>
+/// <summary>Accesses locks directly in Redis, through the library.</summary>
 internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock) : ILockBackend
 {
     private const int MostLost = 10;
@@ -19,7 +19,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
         var began = clock.GetTimestamp();
         bool TimeIsLeft() => request.Wait < TimeSpan.Zero || clock.GetElapsedTime(began) < request.Wait;
 
-        // The first attempt does not wait. If Redis does not answer it, the command fails at once, because the address may be wrong.
+        // The first attempt doesn't wait. If Redis doesn't respond to it, the command fails immediately, because the address might be wrong.
         var left = TimeSpan.Zero;
         var lost = 0;
         for (var isFirst = true; isFirst || TimeIsLeft(); isFirst = false)
@@ -29,13 +29,14 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
                 if (await AcquireOnceAsync(request, left, cancellationToken).ConfigureAwait(false) is { } grant)
                     return grant;
             }
-            catch (LockLostException) when (++lost < MostLost)
+            catch (LockLostException) when (lost + 1 < MostLost)
             {
-                // On an overloaded machine, the lease of a hand-off may end before it is used. Nothing has run under it yet.
+                // On an overloaded machine, a lease from a handoff can expire before it's used. Nothing has run under it, so it's safe to retry.
+                lost++;
             }
             catch (LockUnavailableException) when (!isFirst && TimeIsLeft())
             {
-                // Redis answered when the wait began, so this is a restart or a failover.
+                // Redis responded when the wait started, so this is a restart or a failover.
                 await Task.Delay(Pause, clock, cancellationToken).ConfigureAwait(false);
                 if (!TimeIsLeft())
                     throw;
@@ -91,11 +92,13 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
 
     private async Task<GrantedLease?> AcquireOnceAsync(LockRequest request, TimeSpan wait, CancellationToken cancellationToken)
     {
-        // Without a wait, the TTL counts from about the time of the request. With a wait, this call has loaded the code that a grant
-        // needs.
+        // Without a wait, the TTL starts at about the time of the request. The attempt also loads the code that a later acquisition with a wait needs.
         var sending = clock.GetTimestamp();
         if (wait == TimeSpan.Zero && request.Kind != RequestKind.Leader)
-            return await LockOf(request).TryAcquireDetachedAsync(wait, cancellationToken).ConfigureAwait(false) is { } taken ? GrantOf(request, taken, sending) : null;
+        {
+            var handle = await LockOf(request).TryAcquireDetachedAsync(wait, cancellationToken).ConfigureAwait(false);
+            return handle is null ? null : GrantOf(request, handle, sending);
+        }
 
         var lease = request.Kind == RequestKind.Leader
             ? await _locks.Election(request.Name, OptionsOf(request)).TryCampaignAsync(request.Value!, wait, cancellationToken).ConfigureAwait(false)
@@ -104,7 +107,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             return null;
         await using (lease.ConfigureAwait(false))
         {
-            // A release would keep the lock for its least hold, although nothing has run.
+            // A normal release would keep the lock for its minimum hold time, although nothing has run.
             if (cancellationToken.IsCancellationRequested)
             {
                 await LockLease.GiveBackAsync(lease).ConfigureAwait(false);
@@ -127,7 +130,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
         _ => _locks.Mutex(request.Name, OptionsOf(request)),
     };
 
-    private static LeaseOptions OptionsOf(LockRequest request) => new() { Ttl = request.Ttl, Owner = request.Owner, MinHold = request.MinHold > TimeSpan.Zero ? request.MinHold : null };
+    private static LeaseOptions OptionsOf(LockRequest request) =>
+        new() { Ttl = request.Ttl, Owner = request.Owner, MinHold = request.MinHold > TimeSpan.Zero ? request.MinHold : null };
 
     private IDetachedLease Attach(string handle) => _locks.Attach(new LeaseHandle(handle));
 }

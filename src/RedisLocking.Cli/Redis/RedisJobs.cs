@@ -4,7 +4,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Redis;
 
-/// <summary>The records of jobs in Redis, through the library.</summary>
+/// <summary>Accesses job records directly in Redis, through the library.</summary>
 internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
 {
     private readonly IJobRecords _records = JobRecords.Of(locks);
@@ -14,7 +14,8 @@ internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
     public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler) =>
         _records.BeginAsync(Of(lease), occurrence, maxAttempts, scheduler, CancellationToken.None).AsTask();
 
-    public Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence) => _records.CompleteAsync(Of(lease), occurrence, CancellationToken.None).AsTask();
+    public Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence) =>
+        _records.CompleteAsync(Of(lease), occurrence, CancellationToken.None).AsTask();
 
     public Task CancelAsync(GrantedLease lease, int attempt) => _records.CancelAsync(Of(lease), attempt, CancellationToken.None).AsTask();
 

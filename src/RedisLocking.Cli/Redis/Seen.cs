@@ -2,7 +2,7 @@ using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Redis;
 
-/// <summary>Converts the library's view of a lock into that of the lock service.</summary>
+/// <summary>Converts the library's lock information to the format of the lock service.</summary>
 internal static class Seen
 {
     public static LockSeen Lock(LockInfo info) => new(

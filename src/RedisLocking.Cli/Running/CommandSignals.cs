@@ -4,8 +4,8 @@ using RedisLocking.Cli.Processes;
 namespace RedisLocking.Cli.Running;
 
 /// <summary>
-/// Handles the signals that redislock gets. Without a running command, they end the wait. With one, they go to its process group. A
-/// second SIGINT means that the command has ignored the first, and kills the group.
+/// Handles the signals that redislock receives. If no command is running, a signal cancels the wait. Otherwise, it's forwarded to the command's process
+/// group. A second SIGINT kills the group, because the command has ignored the first one.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class CommandSignals : IDisposable
@@ -15,20 +15,28 @@ internal sealed class CommandSignals : IDisposable
     private ChildProcess? _child;
     private bool _interrupted;
 
-    /// <summary>Cancelled by the first signal that ends a program. While a command runs, HUP does not count, because many programs then reload their settings.</summary>
+    /// <summary>
+    /// Gets a cancellation token for the first terminating signal. SIGHUP doesn't cancel it while a command runs, because many programs reload their
+    /// settings on it.
+    /// </summary>
     public CancellationToken ToldToEnd => _toldToEnd.Token;
 
-    /// <summary>The signal that cancelled it. Null if there was none.</summary>
+    /// <summary>Gets the signal that canceled <see cref="ToldToEnd"/>, or null if there was none.</summary>
     public int? First { get; private set; }
 
-    /// <summary>Starts the command. Returns null if a signal came first.</summary>
+    /// <summary>Starts the command. Returns null if a terminating signal has already arrived.</summary>
     public ChildProcess? Begin(Func<ChildProcess> start)
     {
         lock (_gate)
-            return First is null ? _child = start() : null;
+        {
+            if (First is not null)
+                return null;
+            _child = start();
+            return _child;
+        }
     }
 
-    /// <summary>The command has ended. It gets no more signals, because its id may be reused.</summary>
+    /// <summary>Stops forwarding signals after the command has exited, because its process ID can be reused.</summary>
     public void End()
     {
         lock (_gate)

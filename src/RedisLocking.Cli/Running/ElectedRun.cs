@@ -6,13 +6,13 @@ using RedisLocking.Cli.Processes;
 namespace RedisLocking.Cli.Running;
 
 /// <summary>
-/// One run of <c>redislock elect</c>. It waits for the leadership, runs the command while it is the leader, and waits again after it
-/// has lost the leadership. If the store does not answer, it tries again. It ends with the command, or after a signal.
+/// Represents one run of <c>redislock elect</c>. It waits for the leadership, runs the command while it's the leader, and campaigns again if the leadership
+/// is lost. It retries if the store doesn't respond. It finishes when the command exits or a signal arrives.
 /// </summary>
 /// <param name="backend">The store of the elections.</param>
 /// <param name="request">The command and its election.</param>
-/// <param name="once">Whether to end when the leadership is lost or the store does not answer.</param>
-/// <param name="report">Gets the events and notes.</param>
+/// <param name="once">Whether to exit if the leadership is lost or the store doesn't respond.</param>
+/// <param name="report">Receives the events and notes.</param>
 /// <param name="clock">The clock.</param>
 [UnsupportedOSPlatform("windows")]
 internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool once, Report report, TimeProvider clock) : IDisposable
@@ -23,6 +23,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
 
     public void Dispose() => _signals.Dispose();
 
+    /// <summary>Runs the election until the command exits.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {
@@ -42,7 +43,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
         return ExitCodes.OfSignal(_signals.First!.Value);
     }
 
-    /// <summary>Returns null if a signal came.</summary>
+    /// <summary>Waits for the leadership. Returns null if a terminating signal arrives.</summary>
     private async Task<GrantedLease?> CampaignAsync(LeasedCommand leased)
     {
         var told = false;
@@ -57,7 +58,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
             catch (Exception failure) when (!once && MayPass(failure))
             {
                 if (!told)
-                    report.Note($"{failure.Message} redislock tries again.");
+                    report.Note($"{failure.Message} Retrying.");
                 told = true;
             }
 
@@ -67,6 +68,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
         return null;
     }
 
-    /// <summary>Whether trying again may help: the store did not answer, or the leadership ended before it could be used.</summary>
-    private static bool MayPass(Exception failure) => failure is LockUnavailableException or LockLostException or FailedException { ExitCode: ExitCodes.Lost };
+    /// <summary>Returns whether a retry can succeed: the store didn't respond, or the leadership was lost before it could be used.</summary>
+    private static bool MayPass(Exception failure) =>
+        failure is LockUnavailableException or LockLostException or FailedException { ExitCode: ExitCodes.Lost };
 }

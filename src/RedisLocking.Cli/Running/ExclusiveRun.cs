@@ -5,7 +5,7 @@ using RedisLocking.Cli.Processes;
 
 namespace RedisLocking.Cli.Running;
 
-/// <summary>One run of <c>redislock run</c>: waits for the lock, and runs the command under it.</summary>
+/// <summary>Represents one run of <c>redislock run</c>, which waits for the lock and runs the command under it.</summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class ExclusiveRun(ILockBackend backend, RunRequest request, Report report, TimeProvider clock) : IDisposable
 {
@@ -13,6 +13,7 @@ internal sealed class ExclusiveRun(ILockBackend backend, RunRequest request, Rep
 
     public void Dispose() => _signals.Dispose();
 
+    /// <summary>Acquires the lock and runs the command.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {

@@ -3,20 +3,20 @@ using RedisLocking.Cli.Processes;
 
 namespace RedisLocking.Cli.Running;
 
-/// <summary>Ends a command and all processes that it started, within a limited time.</summary>
+/// <summary>Terminates a command and its process group within a time limit.</summary>
 [UnsupportedOSPlatform("windows")]
 internal static class GroupEnd
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Sends TERM now, and KILL when the time is over.</summary>
-    /// <returns>Whether TERM was enough.</returns>
+    /// <summary>Sends TERM immediately, and KILL when the time limit is reached.</summary>
+    /// <returns>Whether the group exited without KILL.</returns>
     public static async Task<bool> EndAsync(ChildProcess child, TimeSpan within, TimeProvider clock)
     {
         var began = clock.GetTimestamp();
         child.Signal(Posix.Term);
 
-        // A stopped process receives signals only when it continues.
+        // A suspended process handles signals only after it's resumed.
         child.Signal(Posix.Continue);
         while (!child.Exited.IsCompleted || child.IsGroupAlive)
         {
@@ -27,7 +27,7 @@ internal static class GroupEnd
                 return false;
             }
 
-            // The end of the command is reported at once, but the end of its group must be polled.
+            // The exit of the command is reported immediately, but its group must be polled.
             var pause = Task.Delay(left < Look ? left : Look, clock);
             await (child.Exited.IsCompleted ? pause : Task.WhenAny(child.Exited, pause)).ConfigureAwait(false);
         }

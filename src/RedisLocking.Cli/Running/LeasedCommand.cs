@@ -9,18 +9,18 @@ using RedisLocking.Cli.Processes;
 namespace RedisLocking.Cli.Running;
 
 /// <summary>
-/// Runs a command while its lease is renewed. If the lease is lost, the process group of the command gets TERM, and KILL after its
-/// grace period, which ends before the TTL.
+/// Runs a command and renews its lease. If the lease is lost, the command's process group receives TERM, and then KILL after a grace period that ends
+/// before the TTL.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, CommandSignals signals, Report report, TimeProvider clock) : IDisposable
 {
-    // For the next command.
+    // The watchdog that was started in advance for the next command.
     private Watchdog? _watchdog;
 
     public void Dispose() => _watchdog?.Dispose();
 
-    /// <summary>Returns null if somebody else held the lock for the whole wait, or if a signal came.</summary>
+    /// <summary>Acquires the lock. Returns null if another caller held it for the entire wait, or if a terminating signal arrived.</summary>
     public async Task<GrantedLease?> AcquireAsync()
     {
         var asked = clock.GetTimestamp();
@@ -28,11 +28,12 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         {
             var acquiring = backend.AcquireAsync(request.Lock, signals.ToldToEnd);
 
-            // Started while the store works on the answer, because other processes wait for the time between two commands.
+            // Start the watchdog while the request is in flight. After the acquisition, that time would delay the other waiters.
             _watchdog ??= Watchdog.Start();
             if (await acquiring.ConfigureAwait(false) is not { } grant)
                 return null;
-            report.Event(new RunEvent("acquired", grant.Name.Value, grant.Token, Waited: clock.GetElapsedTime(asked).TotalSeconds), static () => RunJson.Default.RunEvent);
+            var waited = clock.GetElapsedTime(asked).TotalSeconds;
+            report.Event(new RunEvent("acquired", grant.Name.Value, grant.Token, Waited: waited), static () => RunJson.Default.RunEvent);
             return grant;
         }
         catch (OperationCanceledException) when (signals.First is not null)
@@ -43,8 +44,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
 
     /// <summary>Runs the command while the lease is renewed, and releases the lock.</summary>
     /// <param name="grant">The lease.</param>
-    /// <param name="attempt">The attempt of a job, whose end is recorded before the release.</param>
-    /// <exception cref="FailedException">The command could not be started, or the lease had ended unnoticed before the command did.</exception>
+    /// <param name="attempt">The job attempt, whose result is recorded before the release.</param>
+    /// <exception cref="FailedException">The command couldn't be started, or the lease turns out to have been lost before the command exited.</exception>
     public async Task<CommandEnd> HoldAsync(GrantedLease grant, JobAttempt? attempt = null)
     {
         using var watchdog = _watchdog ?? Watchdog.Start();
@@ -53,7 +54,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         if (renewal.Passed >= request.Times.Warning)
         {
             await GiveBackAsync(grant, attempt).ConfigureAwait(false);
-            return new CommandEnd(ExitCodes.Lost, FailedException.Lost($"{request.Lock.Held} was almost over before the command could start, so it was not started."));
+            var message = $"{request.Lock.Held} was about to expire before the command could start, so it was not started.";
+            return new CommandEnd(ExitCodes.Lost, FailedException.Lost(message));
         }
 
         if (await StartAsync(grant, attempt, watchdog).ConfigureAwait(false) is not { } child)
@@ -62,21 +64,24 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         if (await UntilLostAsync(renewal, child).ConfigureAwait(false) is { } loss)
             return await EndAsync(grant, child, loss).ConfigureAwait(false);
 
-        // After a pause of this process, the end of the command can be noticed before the timer of the lease.
+        // If this process was paused, it can observe the exit of the command before the timer of the lease fires.
         var endedInTime = renewal.Passed < request.Times.Ttl;
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.End();
         report.Event(new RunEvent("ended", grant.Name.Value, grant.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
 
-        // A command that was told to end may stop half-way and still exit with 0.
+        // A command that was signaled to stop can leave its work unfinished and still exit with 0.
         if (attempt is not null && exitCode == 0 && signals.First is { } signal)
             exitCode = ExitCodes.OfSignal(signal);
-        return await FinishAsync(grant, attempt, exitCode).ConfigureAwait(false) ?? endedInTime
-            ? new CommandEnd(exitCode)
-            : throw FailedException.Lost($"{request.Lock.Held} ended before the command did, which ended with {exitCode.ToString(CultureInfo.InvariantCulture)}. Somebody else may have had it in between.");
+        var wasHeld = await FinishAsync(grant, attempt, exitCode).ConfigureAwait(false);
+        if (wasHeld ?? endedInTime)
+            return new CommandEnd(exitCode);
+        throw FailedException.Lost(
+            $"{request.Lock.Held} was lost before the command exited with {exitCode.ToString(CultureInfo.InvariantCulture)}. "
+            + "Another caller might have held it in the meantime.");
     }
 
-    /// <summary>Returns false if the lease had already ended, and null if the store did not answer.</summary>
+    /// <summary>Releases the lease. Returns false if it was no longer valid, or null if the store didn't respond.</summary>
     public async Task<bool?> ReleaseAsync(GrantedLease grant)
     {
         try
@@ -90,7 +95,7 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         }
     }
 
-    /// <summary>Returns null if a signal came first.</summary>
+    /// <summary>Starts the command. If it isn't started, releases the lease. Returns null if a terminating signal arrived first.</summary>
     private async Task<ChildProcess?> StartAsync(GrantedLease grant, JobAttempt? attempt, Watchdog watchdog)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -102,7 +107,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         ChildProcess? child = null;
         try
         {
-            return child = signals.Begin(() => ChildProcess.Start(request.Command, variables, watchdog));
+            child = signals.Begin(() => ChildProcess.Start(request.Command, variables, watchdog));
+            return child;
         }
         finally
         {
@@ -111,19 +117,19 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         }
     }
 
-    /// <summary>Releases the lock after the command has ended. Returns whether the lease had lasted, or null if the store did not answer.</summary>
+    /// <summary>Releases the lock after the command has exited. Returns whether the lease was still valid, or null if the store didn't respond.</summary>
     private async Task<bool?> FinishAsync(GrantedLease grant, JobAttempt? attempt, int exitCode)
     {
         if (attempt is null || exitCode != 0)
             return await (signals.First is null ? ReleaseAsync(grant) : GiveBackAsync(grant, attempt)).ConfigureAwait(false);
 
-        // The store records the completion only under the lease, so the answer to the release adds nothing.
+        // The store records the completion only under a valid lease, so the result of the release isn't needed.
         var isRecorded = await attempt.CompleteAsync().ConfigureAwait(false);
         await ReleaseAsync(grant).ConfigureAwait(false);
         return isRecorded;
     }
 
-    /// <summary>Releases the lock of a command that was not started, or was told to end.</summary>
+    /// <summary>Cancels the attempt and releases the lock, for a command that wasn't started or was signaled to stop.</summary>
     private async Task<bool?> GiveBackAsync(GrantedLease grant, JobAttempt? attempt)
     {
         if (attempt is not null)
@@ -131,7 +137,7 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         return await ReleaseAsync(grant).ConfigureAwait(false);
     }
 
-    /// <summary>Returns null if the command ended first.</summary>
+    /// <summary>Renews the lease while the command runs. Returns the loss, or null if the command exited first.</summary>
     private static async Task<LeaseLoss?> UntilLostAsync(LeaseRenewal renewal, ChildProcess child)
     {
         using var over = new CancellationTokenSource();
@@ -147,11 +153,12 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     private async Task<CommandEnd> EndAsync(GrantedLease grant, ChildProcess child, LeaseLoss loss)
     {
         report.Event(new RunEvent("lost", grant.Name.Value, grant.Token, Why: loss.Why), static () => RunJson.Default.RunEvent);
-        report.Note($"{request.Lock.Held} is lost: {loss.Why}. The command is told to end.");
+        report.Note($"{request.Lock.Held} is lost: {loss.Why}. Stopping the command.");
         var killed = !await GroupEnd.EndAsync(child, loss.Left, clock).ConfigureAwait(false);
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.End();
-        return new CommandEnd(exitCode, FailedException.Lost(
-            $"{request.Lock.Held} was lost, and the command {(killed ? "was killed because it did not end in time" : "ended")} ({exitCode.ToString(CultureInfo.InvariantCulture)})."));
+        var outcome = killed ? "was killed because it did not exit in time" : "exited";
+        var message = $"{request.Lock.Held} was lost, and the command {outcome} ({exitCode.ToString(CultureInfo.InvariantCulture)}).";
+        return new CommandEnd(exitCode, FailedException.Lost(message));
     }
 }

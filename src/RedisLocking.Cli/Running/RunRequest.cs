@@ -5,6 +5,6 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Running;
 
-/// <summary>The command, its lock, and the times of its lease.</summary>
+/// <summary>Represents a command, its lock, and the timing of its lease.</summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed record RunRequest(LockRequest Lock, LeaseTimes Times, CommandLine Command);

@@ -11,13 +11,16 @@ using RedisLocking.Jobs;
 namespace RedisLocking.Cli.Running;
 
 /// <summary>
-/// One run of <c>redislock run --cron</c>. All hosts wait for the lock. Each one that gets it runs the command, unless the record of the
-/// job says that the occurrence is settled. So the next host takes over if the command fails or its host dies.
+/// Represents one run of <c>redislock run --cron</c>. All hosts wait for the lock. Each host that acquires it runs the command, unless the job record shows
+/// that the occurrence must not run. The next host therefore takes over if the command fails or its host crashes.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, JobRequest job, Report report, TimeProvider clock) : IDisposable
 {
-    /// <summary>All hosts start at the same moment, so an outage just then would cost the occurrence. A longer one may be a wrong address.</summary>
+    /// <summary>
+    /// How long the first read is retried. All hosts start at the same time, so a short outage would otherwise lose the occurrence. A longer failure can
+    /// indicate a wrong address.
+    /// </summary>
     private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(10);
 
     private readonly CommandSignals _signals = new();
@@ -30,6 +33,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
     public void Dispose() => _signals.Dispose();
 
+    /// <summary>Runs the occurrence, unless another host has handled it.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {
@@ -45,7 +49,8 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
         var patience = status is null ? TimeSpan.Zero : Wait;
-        if (_signals.First is not null || await RepeatAsync(leased.AcquireAsync, patience).ConfigureAwait(false) is not { } grant)
+        var grant = _signals.First is null ? await RepeatAsync(leased.AcquireAsync, patience).ConfigureAwait(false) : null;
+        if (grant is null)
             return _signals.First is { } signal ? ExitCodes.OfSignal(signal) : await AfterWaitAsync().ConfigureAwait(false);
 
         status = await TryReadLastAttemptAsync().ConfigureAwait(false);
@@ -59,7 +64,9 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         return end.Lost is null ? end.ExitCode : throw end.Lost;
     }
 
-    /// <summary>Returns null in a long outage. The wait for the lock may outlast it, and the record is checked again under the lock.</summary>
+    /// <summary>
+    /// Reads the job record. Returns null in a long outage, because the wait for the lock might outlast it, and the record is checked again under the lock.
+    /// </summary>
     private async Task<JobStatus?> TryReadAsync()
     {
         try
@@ -72,7 +79,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
     }
 
-    /// <summary>Reads the scheduler of the last attempt before the beginning replaces it. That serves only a warning, so a failure returns null.</summary>
+    /// <summary>Reads the scheduler of the last attempt before a new attempt replaces it. It's needed only for a warning, so a failure returns null.</summary>
     private async Task<JobStatus?> TryReadLastAttemptAsync()
     {
         try
@@ -85,7 +92,9 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
     }
 
-    /// <summary>A host whose clock is ahead waits for that of the store. It would otherwise supersede an occurrence that is still to come.</summary>
+    /// <summary>
+    /// Waits until the occurrence is due by the store's clock. A host whose clock is ahead would otherwise supersede an occurrence that isn't due yet.
+    /// </summary>
     private async Task UntilDueAsync(DateTimeOffset now)
     {
         if (Due - now > Occurrences.MostAhead)
@@ -94,14 +103,14 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
             await Task.Delay(Due - now, clock, _signals.ToldToEnd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Begins an attempt, also across a short outage. Releases the lock if none begins.</summary>
+    /// <summary>Starts an attempt, and retries during a short outage. Releases the lock if no attempt is started.</summary>
     private async Task<JobStart> BeginAsync(LeasedCommand leased, GrantedLease grant)
     {
         JobStart start = default;
         try
         {
-            return start = await RepeatAsync(() => backend.Jobs.BeginAsync(grant, Due, job.MaxAttempts, job.Scheduler), request.Times.Warning)
-                .ConfigureAwait(false);
+            start = await RepeatAsync(() => backend.Jobs.BeginAsync(grant, Due, job.MaxAttempts, job.Scheduler), request.Times.Warning).ConfigureAwait(false);
+            return start;
         }
         finally
         {
@@ -112,7 +121,9 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
     private Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience) => JobStep.RepeatAsync(step, patience, clock, _signals.ToldToEnd);
 
-    /// <summary>This host has waited in vain. That is no error if another one runs the occurrence, or may have completed it.</summary>
+    /// <summary>
+    /// Determines the result if this host didn't run the occurrence. It isn't an error if another host is running it or might have completed it.
+    /// </summary>
     private async Task<int> AfterWaitAsync()
     {
         var status = await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
@@ -136,15 +147,16 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         {
             JobOutcome.AlreadyCompleted => ("already-completed", "it is complete"),
             JobOutcome.Superseded => ("superseded", "a later occurrence has started"),
-            JobOutcome.Busy => ("busy", "another host runs it"),
+            JobOutcome.Busy => ("busy", "another host is running it"),
 
-            // A host that died could not report its failure.
+            // Report the failure here, because a host that crashed couldn't report it.
             _ => throw new FailedException(ExitCodes.GivenUp, "given-up", string.Create(
-                CultureInfo.InvariantCulture, $"job '{Name}' is given up for {job.Occurrence}: every attempt has failed or was interrupted (--attempts {job.MaxAttempts}).")),
+                CultureInfo.InvariantCulture,
+                $"job '{Name}' has no attempts left for {job.Occurrence}: every attempt failed or was interrupted (--attempts {job.MaxAttempts}).")),
         };
         report.Event(new RunEvent("skipped", Name.Value, Token: null, Why: why), static () => RunJson.Default.RunEvent);
 
-        // Cron sends a mail for any output.
+        // Cron sends an email for any output, so a normal skip is reported only on a terminal.
         if (mayBeMissed || !Console.IsErrorRedirected)
             report.Note($"job '{Name}' is skipped for {job.Occurrence}, because {sentence}.");
         return ExitCodes.Done;

@@ -2,18 +2,18 @@ using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Service;
 
-/// <summary>The outcome of one request for a lock.</summary>
+/// <summary>Represents the outcome of one acquire request.</summary>
 internal abstract record AcquireAnswer
 {
     public sealed record Granted(GrantedLease Lease) : AcquireAnswer;
 
-    /// <summary>Somebody else held the lock for the whole wait of the request.</summary>
+    /// <summary>Another caller held the lock for the entire wait of the request.</summary>
     public sealed record Held : AcquireAnswer;
 
-    /// <summary>The service has a record that a request with the same key has begun.</summary>
+    /// <summary>The service reports that a request with the same idempotency key is in progress.</summary>
     public sealed record InProgress : AcquireAnswer;
 
-    /// <summary>The request has decided nothing, and only one with a new key can.</summary>
-    /// <param name="Failure">What to report if there is no time for another request.</param>
+    /// <summary>The request had no conclusive result, so a request with a new idempotency key is needed.</summary>
+    /// <param name="Failure">The exception to throw if there is no time for another request.</param>
     public sealed record Undecided(Exception Failure) : AcquireAnswer;
 }

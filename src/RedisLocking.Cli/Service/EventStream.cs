@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Service;
 /// <summary>Reads the events that the lock service sends.</summary>
 internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
-    // The service sends a comment every 15 s. If three are missing, the connection is dead.
+    // The service sends a heartbeat every 15 seconds. If three are missed, the connection is considered dead.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
 
     public async IAsyncEnumerable<EventSeen> ReadAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -17,14 +17,15 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
         using var response = await client.OpenAsync("*", request, timeout, cancellationToken).ConfigureAwait(false);
         var stream = new LivelyStream(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), Silence, clock);
         await using var closing = stream.ConfigureAwait(false);
-        var events = SseParser.Create(stream, (_, data) => JsonSerializer.Deserialize(data, ServiceJson.Default.EventSeen)).EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+        var parser = SseParser.Create(stream, (_, data) => JsonSerializer.Deserialize(data, ServiceJson.Default.EventSeen));
+        var events = parser.EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
         await using var ending = events.ConfigureAwait(false);
         while (await NextAsync(events, cancellationToken).ConfigureAwait(false))
         {
             if (events.Current.Data is { } happened)
                 yield return happened;
         }
-        throw client.Unavailable("*", "ended the stream of events");
+        throw client.Unavailable("*", "closed the event stream");
     }
 
     private async Task<bool> NextAsync(IAsyncEnumerator<SseItem<EventSeen?>> events, CancellationToken cancellationToken)
@@ -33,9 +34,10 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
         {
             return await events.MoveNextAsync().ConfigureAwait(false);
         }
-        catch (Exception error) when (error is IOException or HttpRequestException or TimeoutException or JsonException && !cancellationToken.IsCancellationRequested)
+        catch (Exception error) when (
+            error is IOException or HttpRequestException or TimeoutException or JsonException && !cancellationToken.IsCancellationRequested)
         {
-            throw client.Unavailable("*", $"broke off the stream of events ({error.Message})", error);
+            throw client.Unavailable("*", $"aborted the event stream ({error.Message})", error);
         }
     }
 }

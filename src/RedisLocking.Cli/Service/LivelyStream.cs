@@ -1,6 +1,6 @@
 namespace RedisLocking.Cli.Service;
 
-/// <summary>A stream that throws <see cref="TimeoutException"/> after a long silence. A dead connection gives no other sign.</summary>
+/// <summary>Wraps a stream and throws <see cref="TimeoutException"/> if a read receives no data in time, which is the only sign of a dead connection.</summary>
 internal sealed class LivelyStream(Stream inner, TimeSpan longestSilence, TimeProvider clock) : Stream
 {
     public override bool CanRead => true;

@@ -7,8 +7,8 @@ using RedisLocking.Cli.Output;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>
-/// Makes sure that the service gets the name that is in a path. A proxy that takes a base path off also merges slashes and resolves dots.
-/// The service restores the name from a header, but its released versions do not.
+/// Verifies that the service receives the lock name in a path unchanged. A proxy that removes a path prefix can also merge slashes and resolve dot
+/// segments. The service restores the name from a header, but its released versions don't.
 /// </summary>
 internal sealed partial class NameGuard(ServiceClient client)
 {
@@ -22,7 +22,7 @@ internal sealed partial class NameGuard(ServiceClient client)
         LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken)
     {
-        // The answers "held" and "free" have no name, and a forced release cannot be undone.
+        // Verify a fragile name in advance, because the "held" and "free" responses don't contain the name, and a forced release can't be undone.
         if (Fragile().IsMatch(name.Value) && !_arrived.ContainsKey(name))
         {
             await TryNameAsync(name, within, cancellationToken).ConfigureAwait(false);
@@ -43,17 +43,17 @@ internal sealed partial class NameGuard(ServiceClient client)
         {
             var body = problem is null ? await NamedBodyOfAsync(response, cancel).ConfigureAwait(false) : null;
 
-            // If nothing is left of a name such as "/", the answer is the list of all locks.
+            // If a proxy reduces a name such as "/" to nothing, the response is the list of all locks, which has no name.
             var got = body?.Name ?? (DetourLike(name) is not null ? "" : name.Value);
             if (body is null || got == name.Value)
                 return await read(response, problem, cancel).ConfigureAwait(false);
             if (body.Lease is not null)
                 await client.TryReleaseAsync(name, body.Lease, within).ConfigureAwait(false);
-            throw Changed($"got the name '{got}' in place of '{name}'");
+            throw Changed($"received the name '{got}' instead of '{name}'");
         }
     }
 
-    /// <summary>Reads the job with the name, because that changes nothing and the answer always has the name.</summary>
+    /// <summary>Verifies a name by reading the job with that name, which has no side effects and always returns the name.</summary>
     private async Task TryNameAsync(LockName name, TimeSpan within, CancellationToken cancellationToken)
     {
         var job = new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name));
@@ -61,10 +61,11 @@ internal sealed partial class NameGuard(ServiceClient client)
         if (status != HttpStatusCode.NotFound || DetourLike(name) is not { } detour)
             return;
 
-        // The first two versions have no jobs. The detour reaches a route only through a proxy that would change the name too.
-        status = await client.SendAsync(name, new HttpRequestMessage(HttpMethod.Get, detour), within, StatusAsync, cancellationToken).ConfigureAwait(false);
+        // The first two service versions have no jobs. The probe path reaches a route only through a proxy that would also change the name.
+        status = await client.SendAsync(name, new HttpRequestMessage(HttpMethod.Get, detour), within, StatusAsync, cancellationToken)
+            .ConfigureAwait(false);
         if (status == HttpStatusCode.OK)
-            throw Changed($"would get another name than '{name}'");
+            throw Changed($"would receive a different name than '{name}'");
 
         Task<HttpStatusCode> StatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancel) =>
             ServiceClient.MayPass(response.StatusCode) ? throw client.Unexpected(name, response, problem) : Task.FromResult(response.StatusCode);
@@ -84,9 +85,10 @@ internal sealed partial class NameGuard(ServiceClient client)
             : null;
 
     private FailedException Changed(string what) =>
-        FailedException.Usage($"the lock service at {client.Address} {what}, because a proxy changes the path. Let the proxy pass the path on unchanged.");
+        FailedException.Usage(
+            $"the lock service at {client.Address} {what}, because a proxy changes the path. Configure the proxy to forward the path unchanged.");
 
-    /// <summary>An empty segment, a segment of dots, or a character that changes its meaning when a path is decoded.</summary>
+    /// <summary>Matches an empty segment, a dot segment, or a character whose meaning changes when a path is decoded.</summary>
     [GeneratedRegex(@"(^|/)\.{0,2}/|/\.{1,2}$|[%?#;\\]", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Fragile();
 }

@@ -8,7 +8,7 @@ using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Cli.Service;
 
-/// <summary>Locks of the lock service.</summary>
+/// <summary>Accesses locks through the lock service.</summary>
 internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string> note, TimeSpan timeout, TimeProvider clock) : ILockBackend
 {
     private const int PageSize = 1000;
@@ -28,20 +28,24 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken)
     {
-        // With the key, the answer to a repeated request is still that the lease was held.
+        // With the idempotency key, a retry still reports that the lease was held.
         var key = Guid.NewGuid().ToString("N");
         return Repetition.SendAsync(SendAsync, (_, outage) => outage < timeout, clock, cancellationToken);
 
-        Task<bool> SendAsync() => _client.CallAsync(
-            "*", new HttpRequestMessage(HttpMethod.Delete, Lease(handle)) { Headers = { { ServicePaths.IdempotencyKey, key } } }, timeout, (response, problem, _) => response switch
-            {
-                { IsSuccessStatusCode: true } => Task.FromResult(true),
-                { StatusCode: HttpStatusCode.Gone } => Task.FromResult(false),
-                { StatusCode: HttpStatusCode.BadRequest } when HandleText.HasMinHold(new LeaseHandle(handle)) =>
-                    throw _client.Unavailable("*", "has a replica that is too old for --min-hold", new TryLaterException(retryAfter: null)),
-                _ => throw _client.Unexpected("*", response, problem),
-            },
-            cancellationToken);
+        Task<bool> SendAsync()
+        {
+            var request = new HttpRequestMessage(HttpMethod.Delete, Lease(handle)) { Headers = { { ServicePaths.IdempotencyKey, key } } };
+            return _client.CallAsync("*", request, timeout, (response, problem, _) => Task.FromResult(WasHeld(response, problem)), cancellationToken);
+        }
+
+        bool WasHeld(HttpResponseMessage response, ProblemBody? problem) => response switch
+        {
+            { IsSuccessStatusCode: true } => true,
+            { StatusCode: HttpStatusCode.Gone } => false,
+            { StatusCode: HttpStatusCode.BadRequest } when HandleText.HasMinHold(new LeaseHandle(handle)) =>
+                throw _client.Unavailable("*", "has an instance that is too old for --min-hold", new TryLaterException(retryAfter: null)),
+            _ => throw _client.Unexpected("*", response, problem),
+        };
     }
 
     public async IAsyncEnumerable<LockSeen> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -49,9 +53,10 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         string? cursor = null;
         do
         {
-            var query = string.Create(CultureInfo.InvariantCulture, $"v1/locks?prefix={Uri.EscapeDataString(prefix)}&size={PageSize}{(cursor is null ? "" : "&cursor=" + Uri.EscapeDataString(cursor))}");
+            var cursorParameter = cursor is null ? "" : "&cursor=" + Uri.EscapeDataString(cursor);
+            var query = string.Create(CultureInfo.InvariantCulture, $"v1/locks?prefix={Uri.EscapeDataString(prefix)}&size={PageSize}{cursorParameter}");
             var page = await GetAsync("*", HttpMethod.Get, query, ServiceJson.Default.LocksBody, cancellationToken).ConfigureAwait(false)
-                ?? throw _client.Unavailable("*", "has no list of locks");
+                ?? throw _client.Unavailable("*", "does not support listing locks");
             foreach (var one in page.Locks)
                 yield return one;
             cursor = page.Next;
@@ -61,8 +66,9 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
 
     public async Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken)
     {
-        var body = await GetAsync("*", HttpMethod.Get, $"v1/waits?prefix={Uri.EscapeDataString(prefix)}", ServiceJson.Default.WaitsBody, cancellationToken).ConfigureAwait(false);
-        return body?.Waits ?? throw _client.Unavailable("*", "has no list of waits");
+        var path = $"v1/waits?prefix={Uri.EscapeDataString(prefix)}";
+        var body = await GetAsync("*", HttpMethod.Get, path, ServiceJson.Default.WaitsBody, cancellationToken).ConfigureAwait(false);
+        return body?.Waits ?? throw _client.Unavailable("*", "does not support listing waits");
     }
 
     public IAsyncEnumerable<EventSeen> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) =>
@@ -71,8 +77,11 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     public Task<LockSeen?> FindLockAsync(LockName name, CancellationToken cancellationToken) =>
         GetAsync(name, HttpMethod.Get, ServicePaths.Lock(name), ServiceJson.Default.LockSeen, cancellationToken);
 
-    public Task<LockBroken?> BreakAsync(LockName name, string? leaseId, CancellationToken cancellationToken) =>
-        GetAsync(name, HttpMethod.Delete, ServicePaths.Lock(name) + (leaseId is null ? "" : $"?lease={Uri.EscapeDataString(leaseId)}"), ServiceJson.Default.LockBroken, cancellationToken);
+    public Task<LockBroken?> BreakAsync(LockName name, string? leaseId, CancellationToken cancellationToken)
+    {
+        var query = leaseId is null ? "" : $"?lease={Uri.EscapeDataString(leaseId)}";
+        return GetAsync(name, HttpMethod.Delete, ServicePaths.Lock(name) + query, ServiceJson.Default.LockBroken, cancellationToken);
+    }
 
     public ValueTask DisposeAsync()
     {
@@ -83,7 +92,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     private Task<LeaseSeen?> SeenAsync(HttpMethod method, string handle, CancellationToken cancellationToken) =>
         GetAsync("*", method, Lease(handle), ServiceJson.Default.LeaseSeen, cancellationToken);
 
-    /// <summary>Returns null if there is none, or if it has ended.</summary>
+    /// <summary>Sends a request and reads the response body. Returns null if the resource doesn't exist or the lease is no longer valid.</summary>
     private Task<T?> GetAsync<T>(LockName name, HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken cancellationToken)
         where T : class => _client.CallAsync(
             name, new HttpRequestMessage(method, path), timeout, async (response, problem, cancel) => response switch
@@ -95,6 +104,6 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
             },
             cancellationToken);
 
-    // Checked here, so that a truncated handle gives the same error for both stores.
+    // The handle is validated locally, so that a truncated handle causes the same error with both backends.
     private static string Lease(string handle) => ServicePaths.Lease(new LeaseHandle(handle));
 }

@@ -6,7 +6,7 @@ using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Service;
 
-/// <summary>Calls the lock service. Distinguishes mistakes of the caller, failures of the service, and unknown results.</summary>
+/// <summary>Calls the lock service, and classifies failures as usage errors, service errors or unknown results.</summary>
 internal sealed class ServiceClient : IDisposable
 {
     private readonly HttpClient _http;
@@ -28,14 +28,16 @@ internal sealed class ServiceClient : IDisposable
 
     public Uri Address => _http.BaseAddress!;
 
-    /// <summary>Sends a request and reads its answer, both within the timeout.</summary>
+    /// <summary>Sends a request and reads its response, both within the timeout.</summary>
     /// <param name="name">The lock, for the message of an exception.</param>
     /// <param name="request">The request.</param>
     /// <param name="within">The timeout.</param>
-    /// <param name="read">Reads the answer. A problem may be an ordinary result for the caller. For any other, it throws <see cref="Unexpected"/>.</param>
+    /// <param name="read">
+    /// Reads the response. It can treat a problem as a normal result, and throws the exception from <see cref="Unexpected"/> for any other problem.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="LockUnavailableException">There was no answer, or the service's own store did not answer.</exception>
-    /// <exception cref="FailedException">The service refused the request.</exception>
+    /// <exception cref="LockUnavailableException">The service or its store didn't respond.</exception>
+    /// <exception cref="FailedException">The service rejected the request.</exception>
     public Task<T> CallAsync<T>(
         LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken) =>
@@ -43,7 +45,7 @@ internal sealed class ServiceClient : IDisposable
             ? _names.CallAsync(name, request, within, read, cancellationToken)
             : SendAsync(name, request, within, read, cancellationToken);
 
-    /// <summary>Tries once to release a lease that the tool will not use. If that fails, the lease ends by its TTL.</summary>
+    /// <summary>Tries once to release a lease that the tool won't use. If that fails, the lease expires.</summary>
     public async Task TryReleaseAsync(LockName name, string handle, TimeSpan within)
     {
         var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));
@@ -67,7 +69,7 @@ internal sealed class ServiceClient : IDisposable
         }
         catch (OperationCanceledException late) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Unavailable(name, $"did not answer within {Values.DurationText.Rounded(within)}", late);
+            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(within)}", late);
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
@@ -75,11 +77,11 @@ internal sealed class ServiceClient : IDisposable
         }
         catch (JsonException error)
         {
-            throw Unavailable(name, "sent an answer that is not a lock service's", error);
+            throw Unavailable(name, "sent a response that is not from a lock service", error);
         }
     }
 
-    /// <summary>Opens an answer whose body does not end. The caller disposes it.</summary>
+    /// <summary>Opens a streaming response. The caller must dispose it.</summary>
     /// <inheritdoc cref="CallAsync"/>
     public async Task<HttpResponseMessage> OpenAsync(LockName name, HttpRequestMessage request, TimeSpan within, CancellationToken cancellationToken)
     {
@@ -95,7 +97,7 @@ internal sealed class ServiceClient : IDisposable
         }
         catch (OperationCanceledException late) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Unavailable(name, $"did not answer within {Values.DurationText.Rounded(within)}", late);
+            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(within)}", late);
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
@@ -106,22 +108,32 @@ internal sealed class ServiceClient : IDisposable
     public LockUnavailableException Unavailable(LockName name, string what, Exception? why = null) =>
         new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {what.TrimEnd('.')}.", why);
 
-    /// <summary>The failure for a 404 from an address that has worked. It comes from a proxy without ready servers, or from an old replica.</summary>
-    public LockUnavailableException NoRoute(LockName name) => Unavailable(name, "answered 404", new TryLaterException(retryAfter: null));
+    /// <summary>
+    /// Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends, or from an old service instance.
+    /// </summary>
+    public LockUnavailableException NoRoute(LockName name) => Unavailable(name, "returned 404", new TryLaterException(retryAfter: null));
 
-    /// <summary>The failure for an answer that is no result.</summary>
+    /// <summary>Creates the exception for a response that isn't a valid result.</summary>
     public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
     {
-        (_, null) => Unavailable(name, "sent an answer that is not a lock service's"),
+        (_, null) => Unavailable(name, "sent a response that is not from a lock service"),
         (HttpStatusCode.Unauthorized, _) => new FailedException(
-            ExitCodes.Refused, "unauthorized", $"the lock service at {Address} requires an API key, or does not know this one (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
-        (HttpStatusCode.Forbidden, _) => new FailedException(ExitCodes.Refused, "forbidden", $"the key may not do this at the lock service at {Address}: {problem.Text}"),
+            ExitCodes.Refused,
+            "unauthorized",
+            $"the lock service at {Address} requires a valid API key (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
+        (HttpStatusCode.Forbidden, _) =>
+            new FailedException(ExitCodes.Refused, "forbidden", $"the API key does not allow this operation at the lock service at {Address}: {problem.Text}"),
         (HttpStatusCode.UnprocessableEntity, { Code: "other-kind" }) => new LockUnavailableException(name, problem.Text) { IsOtherKind = true },
         (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
-            FailedException.Usage($"the lock service at {Address} refuses the request: {problem.Text}"),
-        (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such address, so it may not be a lock service"),
-        (HttpStatusCode.InsufficientStorage, _) => Unavailable(name, $"has a Redis that is full: {problem.Text}", new TryLaterException(response.Headers.RetryAfter?.Delta)),
-        var (status, _) => Unavailable(name, $"answered {(int)status}: {problem.Text}", MayPass(status) ? new TryLaterException(response.Headers.RetryAfter?.Delta) : null),
+            FailedException.Usage($"the lock service at {Address} rejected the request: {problem.Text}"),
+        (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such route, so it might not be a lock service"),
+        (HttpStatusCode.InsufficientStorage, _) =>
+            Unavailable(name, $"reports that Redis is out of memory: {problem.Text}", new TryLaterException(response.Headers.RetryAfter?.Delta)),
+        var (status, _) =>
+            Unavailable(
+                name, $"returned {(int)status}: {problem.Text}", MayPass(status)
+                    ? new TryLaterException(response.Headers.RetryAfter?.Delta)
+                    : null),
     };
 
     public void Dispose() => _http.Dispose();
@@ -129,11 +141,12 @@ internal sealed class ServiceClient : IDisposable
     private static async Task<ProblemBody> ProblemAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         var isProblem = response.Content.Headers.ContentType?.MediaType == "application/problem+json";
-        return (isProblem ? await response.Content.ReadFromJsonAsync(ServiceJson.Default.ProblemBody, cancellationToken).ConfigureAwait(false) : null)
-            ?? new ProblemBody(Type: null, response.ReasonPhrase, Detail: null);
+        var problem = isProblem ? await response.Content.ReadFromJsonAsync(ServiceJson.Default.ProblemBody, cancellationToken).ConfigureAwait(false) : null;
+        return problem ?? new ProblemBody(Type: null, response.ReasonPhrase, Detail: null);
     }
 
-    // A proxy answers 502 or 504 while the servers behind it are replaced.
+    // A proxy returns 502 or 504 while the service instances behind it are being replaced.
     public static bool MayPass(HttpStatusCode status) =>
-        status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout or HttpStatusCode.RequestTimeout;
+        status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout
+            or HttpStatusCode.RequestTimeout;
 }

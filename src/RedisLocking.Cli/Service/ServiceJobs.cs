@@ -7,7 +7,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Service;
 
-/// <summary>The records of jobs behind the lock service.</summary>
+/// <summary>Accesses job records through the lock service.</summary>
 internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJobBackend
 {
     public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => client.CallAsync(
@@ -39,21 +39,25 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
         $"begin?application={Uri.EscapeDataString(scheduler.Application)}"
         + (scheduler.Schedule is { } schedule ? $"&schedule={Uri.EscapeDataString(schedule)}" : "");
 
-    /// <summary>Posts a step. <paramref name="read"/> gets a success, or the answer that the lease has ended.</summary>
+    /// <summary>Posts a job operation. <paramref name="read"/> receives a successful response, or the 410 for a lease that is no longer valid.</summary>
     private Task<T> PostAsync<T>(GrantedLease lease, string step, JobStepBody body, Func<HttpResponseMessage, CancellationToken, Task<T>> read)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, $"{ServicePaths.Lease(new LeaseHandle(lease.Handle))}/job/{step}")
         {
             Content = JsonContent.Create(body, ServiceJson.Default.JobStepBody),
         };
-        return client.CallAsync(
-            lease.Name, request, timeout, (response, problem, cancel) => problem is null || response.StatusCode == HttpStatusCode.Gone
-                ? read(response, cancel)
-                : throw (response.StatusCode == HttpStatusCode.NotFound ? client.NoRoute(lease.Name) : client.Unexpected(lease.Name, response, problem)),
-            CancellationToken.None);
+        return client.CallAsync(lease.Name, request, timeout, ReadResponseAsync, CancellationToken.None);
+
+        Task<T> ReadResponseAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancel)
+        {
+            if (problem is null || response.StatusCode == HttpStatusCode.Gone)
+                return read(response, cancel);
+            throw response.StatusCode == HttpStatusCode.NotFound ? client.NoRoute(lease.Name) : client.Unexpected(lease.Name, response, problem);
+        }
     }
 
     private Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => response.StatusCode == HttpStatusCode.NotFound
-        ? FailedException.Usage($"--cron needs a lock service that has jobs, and the one at {client.Address} has none. Upgrade all of its replicas, or use --redis.")
+        ? FailedException.Usage(
+            $"--cron needs a lock service that supports jobs, and the one at {client.Address} does not. Upgrade all of its instances, or use --redis.")
         : client.Unexpected(name, response, problem);
 }

@@ -5,7 +5,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Service;
 
-/// <summary>The body of an acquire or a campaign. Durations are texts such as <c>30s</c>.</summary>
+/// <summary>Represents the body of an acquire or campaign request. Durations are strings such as <c>30s</c>.</summary>
 internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string? Mode, int? Permits, string? Value, string? MinHold)
 {
     public static AcquireBody Of(LockRequest request, TimeSpan wait) => new(
@@ -18,35 +18,35 @@ internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string
         request.MinHold > TimeSpan.Zero ? DurationText.Format(request.MinHold) : null);
 }
 
-/// <summary>A granted lease.</summary>
+/// <summary>Represents the response for an acquired lease.</summary>
 internal sealed record GrantedBody(string Lease, string Name, long Token, double ExpiresIn);
 
-/// <summary>What every answer about one lock has, and the handle if it is a grant.</summary>
+/// <summary>Represents the name that every successful response about one lock contains, and the handle if a lease was acquired.</summary>
 internal sealed record NamedBody(string? Name, string? Lease);
 
-/// <summary>The body of a step of a job. Each step has only its own members.</summary>
+/// <summary>Represents the body of a job operation. Each operation sets only the properties that it needs.</summary>
 internal sealed record JobStepBody(DateTimeOffset? Occurrence = null, int? MaxAttempts = null, int? Attempt = null);
 
-/// <summary>The attempt that has begun, or why none has.</summary>
+/// <summary>Represents the attempt that was started, or the reason why none was started.</summary>
 internal sealed record JobStartBody(int? Attempt, string? Outcome);
 
-/// <summary>A page of locks.</summary>
+/// <summary>Represents a page of locks.</summary>
 internal sealed record LocksBody(IReadOnlyList<LockSeen> Locks, string? Next);
 
-/// <summary>The list of waits.</summary>
+/// <summary>Represents the list of waits.</summary>
 internal sealed record WaitsBody(IReadOnlyList<WaitSeen> Waits);
 
-/// <summary>Problem details (RFC 9457). <c>MaxWait</c> is the limit in seconds, if the service refuses a wait.</summary>
+/// <summary>Represents problem details (RFC 9457). If the service rejects a wait, <c>MaxWait</c> is its limit in seconds.</summary>
 internal sealed record ProblemBody(string? Type, string? Title, string? Detail, double? MaxWait = null)
 {
     private const string Prefix = "urn:redislocking:problem:";
 
-    /// <summary>The code of a problem of the lock service. Empty for other problems.</summary>
+    /// <summary>Gets the code of a lock service problem, or an empty string for other problems.</summary>
     [JsonIgnore]
     public string Code => Type?.StartsWith(Prefix, StringComparison.Ordinal) == true ? Type[Prefix.Length..] : "";
 
     [JsonIgnore]
-    public string Text => Detail ?? Title ?? "it does not say why";
+    public string Text => Detail ?? Title ?? "no details were provided";
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,12 +1,12 @@
 namespace RedisLocking.Cli.Service;
 
-/// <summary>The paths of the lock service, relative to its address, and the header that requests need.</summary>
+/// <summary>Defines the relative paths and the request header of the lock service.</summary>
 internal static class ServicePaths
 {
-    /// <summary>The header that makes a request safe to repeat.</summary>
+    /// <summary>The header that makes a request safe to retry.</summary>
     public const string IdempotencyKey = "Idempotency-Key";
 
-    /// <summary>The request that the header <see cref="IdempotencyKey"/> names.</summary>
+    /// <summary>The path for withdrawing the request that the <see cref="IdempotencyKey"/> header identifies.</summary>
     public const string Request = "v1/request";
 
     public static string Lock(LockName name) => "v1/locks/" + Uri.EscapeDataString(name.Value);
@@ -17,6 +17,9 @@ internal static class ServicePaths
 
     public static string Lease(LeaseHandle handle) => "v1/leases/" + handle.Value;
 
-    public static bool HasName(HttpRequestMessage request, LockName name) =>
-        request.RequestUri!.OriginalString.Split('?')[0] is var path && (path == Lock(name) || path == Election(name) || path == Job(name));
+    public static bool HasName(HttpRequestMessage request, LockName name)
+    {
+        var path = request.RequestUri!.OriginalString.Split('?')[0];
+        return path == Lock(name) || path == Election(name) || path == Job(name);
+    }
 }

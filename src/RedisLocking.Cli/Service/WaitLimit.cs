@@ -2,13 +2,13 @@ using System.Net;
 
 namespace RedisLocking.Cli.Service;
 
-/// <summary>The longest wait of one request. It is learned from the service's refusals.</summary>
+/// <summary>Tracks the maximum wait that the service allows for one request, based on its error responses.</summary>
 internal sealed class WaitLimit
 {
-    /// <summary>At first the default of <c>Service:MaxWait</c>.</summary>
+    /// <summary>Gets the maximum wait. The initial value is the default of <c>Service:MaxWait</c>.</summary>
     public TimeSpan Longest { get; private set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Lowers the limit if the answer refuses this wait, and returns whether it does.</summary>
+    /// <summary>Lowers the limit if the response rejects the given wait. Returns whether the limit was lowered.</summary>
     public bool TryLearn(TimeSpan wait, HttpStatusCode status, ProblemBody? problem)
     {
         if (wait == TimeSpan.Zero || status != HttpStatusCode.BadRequest || problem is null)
@@ -17,7 +17,7 @@ internal sealed class WaitLimit
         if (problem.MaxWait is >= 0 and var seconds && seconds < wait.TotalSeconds)
             Longest = TimeSpan.FromMilliseconds(Math.Floor(seconds * 1000));
         else if (problem.MaxWait is not null || problem.Text.StartsWith("wait ", StringComparison.Ordinal))
-            Longest = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2)); // Older services have their limit only in a sentence.
+            Longest = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2)); // Older services report the limit only in the message.
         else
             return false;
         return true;

@@ -6,14 +6,14 @@ using RedisLocking.Cli.Values;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>
-/// Releases what a cancelled request was granted. The service keeps such a lease for a repetition with the same key, so the lock would
-/// stay taken for its whole TTL.
+/// Releases the lease that a canceled request might have acquired. The service keeps such a lease for a retry with the same key, so the lock would
+/// otherwise remain held for its entire TTL.
 /// </summary>
 internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // The original request waits again if its record has just been removed.
+    // Limits a resend of the original request, which waits for the lock again if its record has just been removed.
     private static readonly TimeSpan LongestRepetition = TimeSpan.FromSeconds(1);
 
     public async Task WithdrawAsync(Question question)
@@ -26,11 +26,11 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
         catch (Exception failure) when (failure is LockUnavailableException or FailedException or OperationCanceledException)
         {
-            // If there is a lease, it ends by its TTL.
+            // If a lease was acquired, it expires.
         }
     }
 
-    /// <summary>Returns false if the outcome of the request is still open.</summary>
+    /// <summary>Tries to withdraw the request. Returns false if its outcome isn't known yet.</summary>
     private async Task<bool> TryAsync(Question question, CancellationToken cancellationToken)
     {
         var status = await client.CallAsync(
@@ -41,10 +41,10 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         return status == HttpStatusCode.NoContent || await TryByRepetitionAsync(question, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Finds the grant by sending the request again, because the released versions of the service have no withdrawals.</summary>
+    /// <summary>Finds and releases the lease by resending the request, because released versions of the service don't support withdrawals.</summary>
     private async Task<bool> TryByRepetitionAsync(Question question, CancellationToken cancellationToken)
     {
-        // The same key without a wait: the service refuses it if it has a record of the original, and otherwise answers at once.
+        // Send the same key without a wait. The service rejects it if it has a record of the original request, and otherwise responds immediately.
         var look = question with { Lock = question.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
         var (handle, code) = await SendAsync(look, timeout, cancellationToken).ConfigureAwait(false);
         try
@@ -62,8 +62,14 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         return code != "request-in-progress";
     }
 
-    private Task<(string? Handle, string? Code)> SendAsync(Question question, TimeSpan within, CancellationToken cancellationToken) => client.CallAsync(
-        question.Lock.Name, question.ToMessage(), within, async (response, problem, cancel) =>
-            (problem is null ? (await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancel).ConfigureAwait(false))?.Lease : null, problem?.Code),
-        cancellationToken);
+    private Task<(string? Handle, string? Code)> SendAsync(Question question, TimeSpan within, CancellationToken cancellationToken) =>
+        client.CallAsync(question.Lock.Name, question.ToMessage(), within, ReadAsync, cancellationToken);
+
+    private static async Task<(string? Handle, string? Code)> ReadAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
+    {
+        if (problem is not null)
+            return (null, problem.Code);
+        var body = await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancellationToken).ConfigureAwait(false);
+        return (body?.Lease, null);
+    }
 }

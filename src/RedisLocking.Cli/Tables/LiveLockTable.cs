@@ -3,15 +3,16 @@ using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
 
-/// <summary>A table of the locks that is updated until it is cancelled.</summary>
+/// <summary>Shows a table of the locks, and updates it until the operation is canceled.</summary>
 internal static class LiveLockTable
 {
-    public static Task ShowAsync(Func<CancellationToken, Task<IReadOnlyList<LockSeen>>> read, TimeSpan interval, TimeProvider clock, CancellationToken cancellationToken) =>
-        AnsiConsole.Live(new Text("looking…")).AutoClear(true).StartAsync(async live =>
+    public static Task ShowAsync(
+        Func<CancellationToken, Task<IReadOnlyList<LockSeen>>> read, TimeSpan interval, TimeProvider clock, CancellationToken cancellationToken) =>
+        AnsiConsole.Live(new Text("loading…")).AutoClear(true).StartAsync(async live =>
         {
             while (true)
             {
-                live.UpdateTarget(LockListing.Of(await read(cancellationToken).ConfigureAwait(false)).Caption("^C ends this"));
+                live.UpdateTarget(LockListing.Of(await read(cancellationToken).ConfigureAwait(false)).Caption("Press Ctrl+C to exit"));
                 await Task.Delay(interval, clock, cancellationToken).ConfigureAwait(false);
             }
         });

@@ -2,7 +2,7 @@ using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Tables;
 
-/// <summary>Locks for <c>cut</c> and <c>awk</c>: one line for each holder, with tabs between the columns and without a title.</summary>
+/// <summary>Writes locks for tools such as <c>cut</c> and <c>awk</c>: one tab-separated line for each holder, without a header.</summary>
 internal static class LockLines
 {
     public static void Write(IReadOnlyList<LockSeen> locks, TextWriter output)

@@ -2,7 +2,7 @@ using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Tables;
 
-/// <summary>All locks, ordered by name.</summary>
+/// <summary>Reads all locks with a prefix, without duplicates and ordered by name.</summary>
 internal static class LockList
 {
     public static async Task<IReadOnlyList<LockSeen>> ReadAsync(ILockBackend backend, string prefix, CancellationToken cancellationToken)

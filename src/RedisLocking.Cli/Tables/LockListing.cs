@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
 
-/// <summary>The locks as a table on a terminal.</summary>
+/// <summary>Shows locks as a table on a terminal.</summary>
 internal static class LockListing
 {
     public static void Write(IReadOnlyList<LockSeen> locks)
@@ -14,5 +14,6 @@ internal static class LockListing
             AnsiConsole.Write(Of(locks));
     }
 
-    public static Table Of(IReadOnlyList<LockSeen> locks) => TextTable.Of(LockRow.Titles, LockRow.Of(locks, LockRow.WhoForPerson).Select(row => row.Cells));
+    public static Table Of(IReadOnlyList<LockSeen> locks) =>
+        TextTable.Of(LockRow.Titles, LockRow.Of(locks, LockRow.WhoForPerson).Select(row => row.Cells));
 }

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
 
-/// <summary>A table whose cells are never parsed as markup.</summary>
+/// <summary>Creates a table whose cells are never parsed as markup.</summary>
 internal static class TextTable
 {
     public static Table Of(IEnumerable<string> titles, IEnumerable<IEnumerable<string>> rows)

@@ -4,7 +4,7 @@ using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
 
-/// <summary>The waits as a table on a terminal, or as lines with tabs between the cells.</summary>
+/// <summary>Writes waits as a table on a terminal, or as tab-separated lines.</summary>
 internal static class WaitTable
 {
     private static readonly string[] Titles = ["waiter", "holds", "waits for", "held by", "waited"];

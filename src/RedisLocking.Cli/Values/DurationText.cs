@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Cli.Values;
 
-/// <summary>Writes durations for people and for the lock service.</summary>
+/// <summary>Formats durations for display and for the lock service.</summary>
 internal static class DurationText
 {
     private static readonly (string Unit, TimeSpan Length)[] Units =
@@ -10,7 +10,7 @@ internal static class DurationText
         ("ms", TimeSpan.FromMilliseconds(1)), ("s", TimeSpan.FromSeconds(1)), ("m", TimeSpan.FromMinutes(1)), ("h", TimeSpan.FromHours(1)),
     ];
 
-    /// <summary>The shortest exact text without a fraction, in whole milliseconds.</summary>
+    /// <summary>Rounds a duration up to milliseconds, and formats it as an integer with the largest possible unit.</summary>
     public static string Format(TimeSpan duration)
     {
         var milliseconds = (long)Math.Ceiling(duration.TotalMilliseconds);
@@ -23,7 +23,7 @@ internal static class DurationText
         return "0ms";
     }
 
-    /// <summary>A rounded text for people, with about three digits.</summary>
+    /// <summary>Formats a duration for display, rounded to about three digits.</summary>
     public static string Rounded(TimeSpan duration) => duration switch
     {
         { TotalMilliseconds: < 10 } => string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0.##} ms"),

@@ -1,6 +1,6 @@
 namespace RedisLocking.Cli.Values;
 
-/// <summary>What <see cref="Math"/> lacks for durations.</summary>
+/// <summary>Provides the <see cref="Math"/> methods that are missing for <see cref="TimeSpan"/>.</summary>
 internal static class Durations
 {
     public static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;

@@ -1,8 +1,9 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Ends the trial of a feature if an answer is wrong.</summary>
+/// <summary>Provides assertions that fail a feature test if a result is wrong.</summary>
 internal static class Expect
 {
+    /// <summary>Throws with the given message if the condition is false.</summary>
     /// <exception cref="InvalidOperationException">The condition is false.</exception>
     public static void That(bool condition, string otherwise)
     {
@@ -10,16 +11,16 @@ internal static class Expect
             throw new InvalidOperationException(otherwise);
     }
 
-    /// <summary>Takes a lock that must be free.</summary>
+    /// <summary>Acquires a lock that is expected to be free.</summary>
     public static async Task<ILockLease> GrantAsync(IDistributedLock free, CancellationToken cancellationToken) =>
-        await free.TryAcquireAsync(cancellationToken) ?? throw new InvalidOperationException("A free lock was refused.");
+        await free.TryAcquireAsync(cancellationToken) ?? throw new InvalidOperationException("A free lock could not be acquired.");
 
-    /// <summary>Asks for a lock that must be taken.</summary>
+    /// <summary>Verifies that a held lock can't be acquired.</summary>
     public static async Task RefusalAsync(IDistributedLock taken, CancellationToken cancellationToken)
     {
         await using var lease = await taken.TryAcquireAsync(cancellationToken);
-        That(lease is null, "A lock was granted although it was held.");
+        That(lease is null, "A lock was acquired although it was held.");
     }
 
-    public static async Task ReleaseAsync(ILockLease lease) => That(await lease.ReleaseAsync(), "A held lock was gone before its release.");
+    public static async Task ReleaseAsync(ILockLease lease) => That(await lease.ReleaseAsync(), "A held lock was lost before its release.");
 }

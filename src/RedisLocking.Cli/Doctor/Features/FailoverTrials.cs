@@ -1,11 +1,11 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Tries the options that protect locks from a failover or a restart.</summary>
+/// <summary>Tests the options that protect locks during a failover or a restart.</summary>
 internal sealed class FailoverTrials(Sandbox sandbox)
 {
     private const int Grants = 5;
 
-    // The shortest that is allowed.
+    // The minimum allowed value of RestartHoldOff.
     private static readonly TimeSpan HoldOff = TimeSpan.FromSeconds(1);
 
     private RedisLockProvider? _acknowledged;
@@ -29,23 +29,27 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             }
         }
 
-        return late == 0 ? Features.Works
-            : late == Grants && primary.ReplicaCount is null ? Verdict.Unknown("No replica acknowledged a grant, but there may be none.", "Use ReplicaAcks only if the server has replicas.")
-            : Verdict.Warning($"No replica acknowledged {late} of {Grants} grants in time. With ReplicaAcks, such grants are refused.", "Use ReplicaAcks only with a replica that is near its primary and keeps up with it.");
+        if (late == 0)
+            return Features.Works;
+        if (late == Grants && primary.ReplicaCount is null)
+            return Verdict.Unknown("No replica acknowledged an acquisition, but there might be none.", "Use ReplicaAcks only if the server has replicas.");
+        return Verdict.Warning(
+            $"{late} of {Grants} acquisitions were not acknowledged by a replica in time. With ReplicaAcks, such acquisitions fail.",
+            "Use ReplicaAcks only with a replica that is near its primary and keeps up with it.");
     }
 
-    // No provider with this option has used the prefix, so the server must treat it like one whose locks it has lost.
+    // No provider with this option has used the prefix yet, so the server must behave as if it had lost the prefix's locks.
     public async Task RestartHoldOffAsync(CancellationToken cancellationToken)
     {
         var mutex = sandbox.NewProvider(options => (options.RestartHoldOff, options.Ttl) = (HoldOff, HoldOff)).Mutex(sandbox.Lock("hold-off"));
         try
         {
             await using var early = await Expect.GrantAsync(mutex, cancellationToken);
-            throw new InvalidOperationException("The server did not hold a grant off.");
+            throw new InvalidOperationException("The server did not apply the restart hold-off.");
         }
         catch (LockUnavailableException refusal) when (refusal.Message.Contains("grants nothing for another", StringComparison.Ordinal))
         {
-            // A tenth more, because the server counts by its own clock.
+            // Wait 10% longer, because the server measures the time with its clock.
             await Task.Delay(HoldOff * 1.1, sandbox.Clock, cancellationToken);
         }
 

@@ -3,7 +3,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Tries the features one after the other, and turns their failures into verdicts.</summary>
+/// <summary>Tests the features sequentially, and converts their failures to verdicts.</summary>
 internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyList<Node> primaries, CancellationToken cancellationToken)
 {
     private const string Mutex = "mutex", Waiting = "waiting", Values = "values";
@@ -11,13 +11,17 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
 
     private readonly List<Check> _checks = [];
 
-    public static Verdict Works { get; } = Verdict.Ok("Tried with success.");
+    public static Verdict Works { get; } = Verdict.Ok("The test succeeded.");
 
-    /// <exception cref="StoreFailure">The server no longer answers.</exception>
+    /// <summary>Tests all features. A feature is skipped if a feature that it depends on doesn't work.</summary>
+    /// <exception cref="StoreFailure">The server no longer responds.</exception>
     public async Task<IReadOnlyList<Check>> TryAllAsync()
     {
-        var (locks, failover, store) = (new LockTrials(sandbox), new FailoverTrials(sandbox), new StoreTrials(sandbox));
-        await AddAsync(Mutex, [], () => Verdict.OfNodesAsync(primaries, primary => TryAsync(cancel => locks.MutexAsync(primary, cancel), isEssential: true)));
+        var locks = new LockTrials(sandbox);
+        var failover = new FailoverTrials(sandbox);
+        var store = new StoreTrials(sandbox);
+        await AddAsync(
+            Mutex, [], () => Verdict.OfNodesAsync(primaries, primary => TryAsync(cancel => locks.MutexAsync(primary, cancel), isEssential: true)));
         await AddAsync(Waiting, [Mutex], () => JudgeAsync(new WaitingTrial(sandbox, client).RunAsync, isEssential: true));
         await AddAsync("read-write", [Mutex], () => TryAsync(locks.ReadWriteAsync));
         await AddAsync("semaphore", [Mutex], () => TryAsync(locks.SemaphoreAsync));
@@ -27,7 +31,8 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         await AddAsync("session", [Mutex], () => TryAsync(locks.SessionAsync));
         await AddAsync("administration", [Mutex], () => TryAsync(locks.AdministrationAsync, scans: true));
         await AddAsync("answers", [Mutex], () => TryAsync(locks.AnswersAsync));
-        await AddAsync("replica-acks", [Mutex], () => Verdict.OfNodesAsync(primaries, primary => JudgeAsync(cancel => failover.ReplicaAcksAsync(primary, cancel))));
+        await AddAsync(
+            "replica-acks", [Mutex], () => Verdict.OfNodesAsync(primaries, primary => JudgeAsync(cancel => failover.ReplicaAcksAsync(primary, cancel))));
         await AddAsync("restart-hold-off", [Mutex], () => TryAsync(failover.RestartHoldOffAsync));
         await AddAsync(Values, [], () => TryAsync(store.ValuesAsync));
         await AddAsync("listing", [Values], () => TryAsync(store.ListingAsync, scans: true));
@@ -40,7 +45,8 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
     private async Task AddAsync(string id, string[] needs, Func<Task<Verdict>> check)
     {
         var missing = _checks.Find(earlier => earlier.Status != Status.Ok && needs.Contains(earlier.Id, StringComparer.Ordinal));
-        _checks.Add((missing is null ? await check() : Verdict.Skipped($"Not tried, because the check '{missing.Id}' did not pass.")).Of(id));
+        var verdict = missing is null ? await check() : Verdict.Skipped($"Not tested, because the check '{missing.Id}' did not pass.");
+        _checks.Add(verdict.Of(id));
     }
 
     private Task<Verdict> TryAsync(Func<CancellationToken, Task> trial, bool isEssential = false, bool scans = false) => JudgeAsync(
@@ -51,14 +57,15 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         },
         isEssential, scans);
 
+    /// <summary>Runs a feature test with a time limit, and returns its verdict.</summary>
     /// <param name="trial">Uses the feature.</param>
-    /// <param name="isEssential">Whether every user needs the feature. An ACL may leave out the others on purpose.</param>
-    /// <param name="scans">Whether the feature looks at all keys of the server.</param>
+    /// <param name="isEssential">Whether every user needs the feature. An ACL can intentionally exclude the other features.</param>
+    /// <param name="scans">Whether the feature scans all keys of the server.</param>
     private async Task<Verdict> JudgeAsync(Func<CancellationToken, Task<Verdict>> trial, bool isEssential = false, bool scans = false)
     {
         cancellationToken.ThrowIfCancellationRequested();
 
-        // One trial waits for a second, however short the timeout is.
+        // Add a margin, because the hold-off test waits for a second regardless of the timeout.
         var patience = sandbox.Patience + TimeSpan.FromSeconds(2);
         using var tooLong = new CancellationTokenSource(patience, sandbox.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, tooLong.Token);
@@ -68,12 +75,12 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
-            // If the server has gone away, the feature is not to blame, and each further trial would wait in vain.
+            // If the server is unreachable, this throws. The feature isn't at fault, and every further test would only time out.
             await client.PingAsync();
-            var late = $"The trial did not end within {DurationText.Rounded(patience)}.";
-            return !tooLong.IsCancellationRequested ? TrialFailure.VerdictOf(error, isEssential)
-                : scans ? Verdict.Unknown($"{late} It scans all keys of the server.", AllowMoreTime)
-                : Verdict.Failed(late, AllowMoreTime);
+            if (!tooLong.IsCancellationRequested)
+                return TrialFailure.VerdictOf(error, isEssential);
+            var summary = $"The test did not complete within {DurationText.Rounded(patience)}.";
+            return scans ? Verdict.Unknown($"{summary} It scans all keys of the server.", AllowMoreTime) : Verdict.Failed(summary, AllowMoreTime);
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Uses each kind of lock as two processes would. A trial throws if the feature does not work.</summary>
+/// <summary>Tests each lock type with two providers that simulate two processes. A test throws if the feature doesn't work.</summary>
 internal sealed class LockTrials(Sandbox sandbox)
 {
     private RedisLockProvider One => sandbox.One;
@@ -14,7 +14,7 @@ internal sealed class LockTrials(Sandbox sandbox)
         await Expect.RefusalAsync(Other.Mutex(name), cancellationToken);
         await Expect.ReleaseAsync(first);
         await using var second = await Expect.GrantAsync(Other.Mutex(name), cancellationToken);
-        Expect.That(second.FencingToken > first.FencingToken, "The fencing token did not rise.");
+        Expect.That(second.FencingToken > first.FencingToken, "The fencing token did not increase.");
         await Expect.ReleaseAsync(second);
     }
 
@@ -44,7 +44,8 @@ internal sealed class LockTrials(Sandbox sandbox)
     // The names are in different hash slots.
     public async Task AllOfAsync(CancellationToken cancellationToken)
     {
-        var (a, b) = (sandbox.Lock("all-of:a"), sandbox.Lock("all-of:b"));
+        var a = sandbox.Lock("all-of:a");
+        var b = sandbox.Lock("all-of:b");
         await using var both = await Expect.GrantAsync(One.AllOf(One.Mutex(a), One.Mutex(b)), cancellationToken);
         await Expect.RefusalAsync(Other.Mutex(a), cancellationToken);
         await Expect.RefusalAsync(Other.Mutex(b), cancellationToken);
@@ -55,8 +56,8 @@ internal sealed class LockTrials(Sandbox sandbox)
     {
         await using var lease = await Expect.GrantAsync(One.Mutex(sandbox.Lock("detached")), cancellationToken);
         var detached = Other.Attach(await lease.DetachAsync(cancellationToken: cancellationToken));
-        Expect.That(await detached.RenewAsync(cancellationToken), "A detached lease was gone before its renewal.");
-        Expect.That(await detached.ReleaseAsync(cancellationToken), "A detached lease was gone before its release.");
+        Expect.That(await detached.RenewAsync(cancellationToken), "A detached lease was lost before its renewal.");
+        Expect.That(await detached.ReleaseAsync(cancellationToken), "A detached lease was lost before its release.");
         Expect.That(await detached.CheckAsync(cancellationToken) is null, "A detached lease outlived its release.");
     }
 
@@ -72,12 +73,13 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task SessionAsync(CancellationToken cancellationToken)
     {
-        var (a, b) = (sandbox.Lock("session:a"), sandbox.Lock("session:b"));
+        var a = sandbox.Lock("session:a");
+        var b = sandbox.Lock("session:b");
         await using var session = await One.OpenSessionAsync(cancellationToken);
         await using var first = await Expect.GrantAsync(session.Mutex(a), cancellationToken);
         await using var second = await Expect.GrantAsync(session.Mutex(b), cancellationToken);
         await Expect.RefusalAsync(Other.Mutex(b), cancellationToken);
-        Expect.That(await session.CloseAsync(), "A session was gone before it was closed.");
+        Expect.That(await session.CloseAsync(), "A session was lost before it was closed.");
         await using var afterwards = await Expect.GrantAsync(Other.Mutex(b), cancellationToken);
     }
 
@@ -87,15 +89,19 @@ internal sealed class LockTrials(Sandbox sandbox)
         await using var lease = await Expect.GrantAsync(One.Mutex(name), cancellationToken);
         Expect.That(await Other.Administration.FindAsync(name, cancellationToken) is { HolderCount: 1 }, "A held lock was not found.");
         Expect.That(await Other.Administration.ListAllAsync(name.Value, cancellationToken).AnyAsync(cancellationToken), "A held lock was not listed.");
-        Expect.That(await Other.Administration.ForceReleaseAsync(name, cancellationToken) is not null, "A held lock could not be taken away.");
+        Expect.That(await Other.Administration.ForceReleaseAsync(name, cancellationToken) is not null, "A held lock could not be force-released.");
     }
 
     public async Task AnswersAsync(CancellationToken cancellationToken)
     {
-        var (name, token, keepFor) = (sandbox.Lock("answer"), new FencingToken(1), TimeSpan.FromMinutes(1));
+        var name = sandbox.Lock("answer");
+        var token = new FencingToken(1);
+        var keepFor = TimeSpan.FromMinutes(1);
         byte[] request = [1], answer = [0, 255];
         await One.Answers.BeginAsync(name, token, request, keepFor, cancellationToken);
-        Expect.That(await One.Answers.KeepAsync(new AnswerToKeep(name, token, request, answer, keepFor), cancellationToken), "An answer was not stored.");
-        Expect.That(await Other.Answers.FindAsync(name, cancellationToken) is { Answer: { } found } && found.Span.SequenceEqual(answer), "Another process did not find a stored answer.");
+        var isStored = await One.Answers.KeepAsync(new AnswerToKeep(name, token, request, answer, keepFor), cancellationToken);
+        Expect.That(isStored, "An idempotent response was not stored.");
+        var stored = await Other.Answers.FindAsync(name, cancellationToken);
+        Expect.That(stored is { Answer: { } found } && found.Span.SequenceEqual(answer), "Another process did not find a stored response.");
     }
 }

@@ -2,7 +2,7 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Uses each feature of the versioned store. A trial throws if the feature does not work.</summary>
+/// <summary>Tests each feature of the versioned store. A test throws if the feature doesn't work.</summary>
 internal sealed class StoreTrials(Sandbox sandbox)
 {
     private static readonly TimeSpan ShortLife = TimeSpan.FromMilliseconds(20);
@@ -15,8 +15,8 @@ internal sealed class StoreTrials(Sandbox sandbox)
         var first = await Store.PutAsync(key, 1, Expected.Absent, cancellationToken);
         await Store.PutAsync(key, 2, first.Version, cancellationToken);
         await Store.Txn().If(Compare.Version(key).Equal(first.Version)).Then(Op.Put(key, 3)).CommitAsync(cancellationToken);
-        Expect.That(await Store.GetValueAsync<int>(key, cancellationToken) == 2, "A write with an old version was not refused.");
-        Expect.That(await Store.DeleteAsync(key, cancellationToken), "An entry was gone before it was deleted.");
+        Expect.That(await Store.GetValueAsync<int>(key, cancellationToken) == 2, "A write with an outdated version was not rejected.");
+        Expect.That(await Store.DeleteAsync(key, cancellationToken), "An entry disappeared before it was deleted.");
     }
 
     public async Task ListingAsync(CancellationToken cancellationToken)
@@ -30,15 +30,16 @@ internal sealed class StoreTrials(Sandbox sandbox)
 
     public async Task LifetimesAsync(CancellationToken cancellationToken)
     {
-        var (timed, leased) = (sandbox.Entry("timed"), sandbox.Entry("leased"));
+        var timed = sandbox.Entry("timed");
+        var leased = sandbox.Entry("leased");
         await Store.PutAsync(timed, 1, Lifetime.Of(ShortLife), cancellationToken);
         await Task.Delay(2 * ShortLife, sandbox.Clock, cancellationToken);
         Expect.That(await Store.GetAsync<int>(timed, cancellationToken) is null, "An entry outlived its TTL.");
 
-        // In a Cluster, only the lock with this name is in the hash slot of the entries.
+        // In Redis Cluster, only the lock with the partition's name is in the same hash slot as the entries.
         await using var lease = await Expect.GrantAsync(sandbox.One.Mutex(sandbox.Lock(Sandbox.Partition)), cancellationToken);
         await Store.PutAsync(leased, 1, Lifetime.Of(lease), cancellationToken);
-        Expect.That(await Store.GetAsync<int>(leased, cancellationToken) is not null, "An entry ended before its lease.");
+        Expect.That(await Store.GetAsync<int>(leased, cancellationToken) is not null, "An entry disappeared before its lease ended.");
         await Expect.ReleaseAsync(lease);
         Expect.That(await Store.GetAsync<int>(leased, cancellationToken) is null, "An entry outlived its lease.");
     }
@@ -49,7 +50,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
         await Store.History.EnableAsync(new HistoryLimits { MaxVersions = 10 }, cancellationToken);
         var first = await Store.PutAsync(key, 1, cancellationToken);
         await Store.PutAsync(key, 2, cancellationToken);
-        Expect.That(await Store.GetAsOfAsync<int>(key, first.ModifyRevision, cancellationToken) is { Value: 1 }, "The history lost an earlier value.");
+        Expect.That(await Store.GetAsOfAsync<int>(key, first.ModifyRevision, cancellationToken) is { Value: 1 }, "The history lost a previous value.");
         var change = await Store.WatchAsync<int>(KeyRange.Key(key), first.ModifyRevision, cancellationToken).FirstAsync(cancellationToken);
         Expect.That(change.Entry is { Value: 2 }, "A watch missed a change.");
         await Store.History.DisableAsync(cancellationToken);

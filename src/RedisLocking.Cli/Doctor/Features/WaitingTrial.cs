@@ -3,8 +3,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// Hands a lock off to a waiter. The waiter would also find its grant by asking, so the trial listens on the waiter's channel to learn
-/// whether the message arrives.
+/// Tests the handoff of a lock to a waiter. The waiter would also detect the handoff by polling, so the test subscribes to the waiter's channel to verify
+/// that the notification arrives.
 /// </summary>
 internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
 {
@@ -16,7 +16,8 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
     {
         var name = sandbox.Lock("waiting");
         var channel = await ChannelOfWaiterAsync(name, cancellationToken);
-        var isListening = await client.RefusalOfAsync(multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult())) is null;
+        var isListening = await client.RefusalOfAsync(
+            multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult())) is null;
         await HandOffAsync(name, cancellationToken);
         if (isListening)
             await _message.Task.WaitAsync(sandbox.Timeout, sandbox.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -25,11 +26,11 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
         return _message.Task.IsCompleted
             ? Features.Works
             : Verdict.Warning(
-                "A waiter gets the lock, but no message about it. It finds the grant by asking, up to 250 ms later.",
+                "A waiter acquires the lock, but is not notified. It detects the handoff by polling, up to 250 ms later.",
                 $"Allow SUBSCRIBE, and PUBLISH in scripts: {sandbox.LockArea.ChannelRule} +subscribe +unsubscribe +publish +pubsub");
     }
 
-    // The last part but one of a lease id names the channel of its provider.
+    // The second-to-last segment of a lease ID identifies the channel of its provider.
     private async Task<RedisChannel> ChannelOfWaiterAsync(LockName name, CancellationToken cancellationToken)
     {
         await using var lease = await Expect.GrantAsync(sandbox.Other.Mutex(name), cancellationToken);
@@ -44,11 +45,11 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
         var waiting = WaitAndReleaseAsync(name, over.Token);
         try
         {
-            // Administration could tell this too, but it needs more permissions than waiting.
+            // The administration API could also detect the waiter, but it requires more permissions than waiting does.
             while (!waiting.IsCompleted && !await client.RunAsync(multiplexer => multiplexer.GetDatabase().KeyExistsAsync(sandbox.Keys.Of(name).Queue)))
                 await Task.Delay(LookInterval, sandbox.Clock, cancellationToken);
 
-            Expect.That(!waiting.IsCompletedSuccessfully, "A waiter got a lock that was held.");
+            Expect.That(!waiting.IsCompletedSuccessfully, "A waiter acquired a lock that was held.");
             await Expect.ReleaseAsync(held);
             await waiting;
         }

@@ -2,22 +2,22 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>The output of <c>doctor --json</c>. Programs depend on its fields and on the ids of its checks.</summary>
+/// <summary>Represents the output of <c>doctor --json</c>. Programs depend on its property names and check IDs.</summary>
 /// <param name="Setup"><c>single</c>, <c>sentinel</c>, <c>cluster</c> or <c>sharded</c>.</param>
 /// <param name="Nodes">The servers that were examined.</param>
 /// <param name="Checks">All checks, always in the same order.</param>
 /// <param name="LeftKeys">The keys of this run that are known to remain.</param>
 internal sealed record Diagnosis(string Setup, IReadOnlyList<NodeSeen> Nodes, IReadOnlyList<Check> Checks, IReadOnlyList<string> LeftKeys)
 {
-    /// <summary>The worst status of all checks.</summary>
+    /// <summary>Gets the worst status of all checks.</summary>
     [JsonPropertyOrder(-1)]
     public Status Status => Checks.Max(check => check.Status);
 }
 
-/// <summary>A <see cref="Verdict"/> with the id of its check.</summary>
+/// <summary>Represents a <see cref="Verdict"/> with the ID of its check.</summary>
 internal sealed record Check(string Id, Status Status, string Summary, string? Advice);
 
-/// <summary>A server. Its role is <c>primary</c> or <c>replica</c>, and its version is null if it does not tell.</summary>
+/// <summary>Represents a server. Its role is <c>primary</c> or <c>replica</c>, and its version is null if it doesn't report one.</summary>
 internal sealed record NodeSeen(string Address, string Role, string? Version);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

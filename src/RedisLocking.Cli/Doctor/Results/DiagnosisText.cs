@@ -3,14 +3,14 @@ using Spectre.Console.Rendering;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Shows a diagnosis as text, the worst checks first.</summary>
+/// <summary>Formats a diagnosis as text, with the worst checks first.</summary>
 internal static class DiagnosisText
 {
-    /// <summary>For a pipe: a line for each check, with tabs between status, id, summary and advice.</summary>
+    /// <summary>Formats the diagnosis for a pipe: one line for each check, with the status, ID, summary and advice separated by tabs.</summary>
     public static string Lines(Diagnosis diagnosis) =>
         string.Join(Environment.NewLine, WorstFirst(diagnosis).Select(check => $"{Word(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}"));
 
-    /// <summary>For a terminal. Checks with the same outcome share a row, so that all fit on one screen.</summary>
+    /// <summary>Formats the diagnosis for a terminal. Checks with the same result share a row, so that all of them fit on one screen.</summary>
     public static IRenderable Screen(Diagnosis diagnosis)
     {
         var grid = new Grid().AddColumn(new GridColumn().NoWrap()).AddColumn();
@@ -18,7 +18,8 @@ internal static class DiagnosisText
         {
             var (status, summary, advice) = same.Key;
             var style = new Style(ColourOf(status), decoration: status > Status.Ok ? Decoration.Bold : Decoration.None);
-            grid.AddRow(new Text(status == Status.Failed ? "FAILED" : Word(status), style), new Paragraph($"{string.Join(", ", same)}: ", style).Append(summary));
+            var statusText = new Text(status == Status.Failed ? "FAILED" : Word(status), style);
+            grid.AddRow(statusText, new Paragraph($"{string.Join(", ", same)}: ", style).Append(summary));
             if (advice is not null)
                 grid.AddRow(Text.Empty, new Text($"-> {advice}"));
         }

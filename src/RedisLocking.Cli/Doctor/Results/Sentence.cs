@@ -3,7 +3,7 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Builds the sentences of verdicts.</summary>
 internal static class Sentence
 {
-    /// <summary>Turns a clause or the message of an exception into a sentence on one line.</summary>
+    /// <summary>Converts a clause or an exception message to a sentence on one line.</summary>
     public static string Of(string text)
     {
         var line = string.Join(' ', text.Split(['\r', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).TrimEnd('.');

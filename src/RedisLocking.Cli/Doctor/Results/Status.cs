@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>The outcome of a check. A greater value is worse.</summary>
+/// <summary>Specifies the result of a check. A greater value is worse.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Status>))]
 internal enum Status
 {
@@ -13,7 +13,7 @@ internal enum Status
     [JsonStringEnumMemberName("ok")]
     Ok,
 
-    /// <summary>The server does not tell.</summary>
+    /// <summary>The server doesn't report the information that the check needs.</summary>
     [JsonStringEnumMemberName("unknown")]
     Unknown,
 

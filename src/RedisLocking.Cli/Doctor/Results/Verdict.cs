@@ -1,9 +1,9 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>What a check found.</summary>
-/// <param name="Status">How bad it is.</param>
-/// <param name="Summary">What was seen, in whole sentences.</param>
-/// <param name="Advice">What to change, or how to find out.</param>
+/// <summary>Represents the result of a check.</summary>
+/// <param name="Status">The severity.</param>
+/// <param name="Summary">The finding, in complete sentences.</param>
+/// <param name="Advice">What to change, or how to investigate.</param>
 internal sealed record Verdict(Status Status, string Summary, string? Advice = null)
 {
     private const int MostNamedNodes = 3;
@@ -18,7 +18,7 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
 
     public static Verdict Failed(string summary, string advice) => new(Status.Failed, summary, advice);
 
-    /// <summary>Joins the verdicts of nodes. If they differ, the result has those that are not ok, the worst first, and names their nodes.</summary>
+    /// <summary>Combines the verdicts of multiple nodes. If they differ, the result lists the problems with their nodes, worst first.</summary>
     public static Verdict OfNodes(IEnumerable<(string Address, Verdict Verdict)> nodes)
     {
         var groups = nodes.GroupBy(node => node.Verdict, node => node.Address).OrderByDescending(group => group.Key.Status).ToList();
@@ -28,10 +28,11 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
         var worst = groups[0].Key.Status;
         var shown = groups.Where(group => group.Key.Status > Status.Ok || worst <= Status.Ok).ToList();
         var advice = shown.Select(group => group.Key.Advice).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
-        return new(worst, string.Join(' ', shown.Select(group => $"On {Name([.. group])}: {group.Key.Summary}")), advice.Count == 0 ? null : string.Join(' ', advice));
+        var summary = string.Join(' ', shown.Select(group => $"On {Name([.. group])}: {group.Key.Summary}"));
+        return new(worst, summary, advice.Count == 0 ? null : string.Join(' ', advice));
     }
 
-    /// <summary>Same, for a check that sends commands. The nodes are checked one after the other.</summary>
+    /// <summary>Runs an asynchronous check on each node sequentially, and combines the verdicts.</summary>
     public static async Task<Verdict> OfNodesAsync(IEnumerable<Node> nodes, Func<Node, Task<Verdict>> check)
     {
         var verdicts = new List<(string, Verdict)>();

@@ -2,12 +2,12 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Compares the clocks of the servers with each other and with this machine's. Only a difference that the round trips cannot explain counts.</summary>
+/// <summary>Compares the clocks of the servers with each other and with this machine's clock. Differences within the measurement error are ignored.</summary>
 internal static class Clocks
 {
     private const string Cure = "Run NTP on all machines, set to slew and not to step.";
 
-    // NTP keeps clocks within tens of milliseconds. A TTL of 10 s has this margin for clocks.
+    // NTP keeps clocks within tens of milliseconds. This value is the clock margin of a 10-second TTL.
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
 
     public static Verdict Check(IReadOnlyList<Node> nodes)
@@ -20,20 +20,31 @@ internal static class Clocks
         var last = known.MinBy(node => node.Offset.Ahead + node.Offset.Error);
         var apart = first.Offset.Ahead - last.Offset.Ahead;
         if (apart - first.Offset.Error - last.Offset.Error > Tolerance)
-            return Verdict.Warning($"The clock of {first.Address} is {DurationText.Rounded(apart)} ahead of that of {last.Address}. After a failover, locks can end early and tokens can fall.", Cure);
+        {
+            return Verdict.Warning(
+                $"The clock of {first.Address} is {DurationText.Rounded(apart)} ahead of the clock of {last.Address}. "
+                + "After a failover, locks can expire early and fencing tokens can decrease.",
+                Cure);
+        }
 
         var (address, offset) = known.MaxBy(node => node.Offset.Ahead.Duration() - node.Offset.Error);
         if (offset.Ahead.Duration() - offset.Error > Tolerance)
         {
+            var direction = offset.Ahead > TimeSpan.Zero ? "ahead of" : "behind";
             return Verdict.Warning(
-                $"The clock of {address} is {DurationText.Rounded(offset.Ahead.Duration())} {(offset.Ahead > TimeSpan.Zero ? "ahead of" : "behind")} this machine's. If the server's clock is set forward in a step, locks end early.",
+                $"The clock of {address} is {DurationText.Rounded(offset.Ahead.Duration())} {direction} this machine's. "
+                + "If the server's clock jumps forward, locks expire early.",
                 Cure);
         }
 
-        return nodes.FirstOrDefault(node => node.Clock is null) is { } silent
-            ? Untold(silent)
-            : Verdict.Ok($"{(known.Count == 1 ? "The server is" : "All servers are")} within {DurationText.Rounded(known.Max(node => node.Offset.Ahead.Duration() + node.Offset.Error))} of this machine.");
+        if (nodes.FirstOrDefault(node => node.Clock is null) is { } unmeasured)
+            return Untold(unmeasured);
+
+        var maxOffset = known.Max(node => node.Offset.Ahead.Duration() + node.Offset.Error);
+        var subject = known.Count == 1 ? "The server is" : "All servers are";
+        return Verdict.Ok($"{subject} within {DurationText.Rounded(maxOffset)} of this machine.");
     }
 
-    private static Verdict Untold(Node node) => Verdict.Unknown($"{node.Address} refuses TIME.", "Allow +time, or ask the operator of the server whether NTP keeps its clock.");
+    private static Verdict Untold(Node node) =>
+        Verdict.Unknown($"{node.Address} does not allow TIME.", "Allow +time, or check with the operator of the server that NTP synchronizes its clock.");
 }

@@ -2,7 +2,7 @@ using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Checks the round trip to the slowest primary.</summary>
+/// <summary>Checks the round-trip time to the slowest primary.</summary>
 internal static class Latency
 {
     // Round trips inside a region take a few milliseconds.
@@ -11,10 +11,13 @@ internal static class Latency
     public static Verdict Check(IReadOnlyList<Node> primaries)
     {
         var slowest = primaries.MaxBy(Median)!;
-        var summary = $"A round trip{(primaries.Count > 1 ? $" to {slowest.Address}, the slowest primary," : "")} takes {DurationText.Rounded(Median(slowest))} "
+        var target = primaries.Count > 1 ? $" to {slowest.Address}, the slowest primary," : "";
+        var summary = $"A round trip{target} takes {DurationText.Rounded(Median(slowest))} "
             + $"(the longest of {slowest.RoundTrips.Count}: {DurationText.Rounded(slowest.RoundTrips[^1])}).";
         return Median(slowest) > Far
-            ? Verdict.Warning($"{summary} Each acquire and each release takes at least that long.", "Run the holders nearer to the server. 'redislock bench' recommends a TTL.")
+            ? Verdict.Warning(
+                $"{summary} Each acquire and each release takes at least that long.",
+                "Run the lock holders closer to the server. 'redislock bench' recommends a TTL.")
             : Verdict.Ok(summary);
     }
 

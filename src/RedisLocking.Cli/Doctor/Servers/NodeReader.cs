@@ -2,20 +2,27 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Asks one server about itself. It only reads.</summary>
+/// <summary>Reads the state and settings of one server, without changing anything.</summary>
 internal sealed class NodeReader(IServer server, DoctorClient client)
 {
     private const int Pings = 11;
     private const int ClockReadings = 3;
 
-    private static readonly string[] SettingNames = ["maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "min-replicas-to-write", "min-replicas-max-lag"];
+    private static readonly string[] SettingNames =
+        ["maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "min-replicas-to-write", "min-replicas-max-lag"];
 
-    /// <summary>Returns the node with the answers, or unchanged if the server does not answer.</summary>
+    /// <summary>Returns the node with the server's information, or the unchanged node if the server doesn't respond.</summary>
     public async Task<Node> ReadAsync(Node node)
     {
         try
         {
-            return node with { RoundTrips = await PingAsync(), Clock = await ReadClockAsync(), Info = await ReadInfoAsync(), Settings = await ReadSettingsAsync() };
+            return node with
+            {
+                RoundTrips = await PingAsync(),
+                Clock = await ReadClockAsync(),
+                Info = await ReadInfoAsync(),
+                Settings = await ReadSettingsAsync(),
+            };
         }
         catch (Exception error) when (error is RedisException or TimeoutException or ObjectDisposedException)
         {
@@ -25,7 +32,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
 
     private async Task<List<TimeSpan>> PingAsync()
     {
-        // The first call compiles code.
+        // The first ping is discarded, because it includes JIT compilation.
         var times = new List<TimeSpan>();
         for (var call = 0; call <= Pings; call++)
             times.Add(await server.PingAsync().WaitAsync(client.Timeout, client.Clock));
@@ -41,7 +48,8 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
 
         async Task<ClockOffset?> ReadOnceAsync()
         {
-            var (sent, began) = (client.Clock.GetUtcNow(), client.Clock.GetTimestamp());
+            var sent = client.Clock.GetUtcNow();
+            var began = client.Clock.GetTimestamp();
             var time = await server.TimeAsync();
             var half = client.Clock.GetElapsedTime(began) / 2;
             return new ClockOffset(time - (sent + half).UtcDateTime, half);
@@ -51,7 +59,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
     private async Task<IReadOnlyDictionary<string, string>> ReadInfoAsync() =>
         Node.Pairs((await UnlessRefusedAsync(() => server.InfoRawAsync()) ?? "").Split('\n', StringSplitOptions.TrimEntries), ':');
 
-    // Before Redis 7, CONFIG GET takes one name.
+    // Before Redis 7, CONFIG GET accepts only one name.
     private async Task<Dictionary<string, string>> ReadSettingsAsync()
     {
         var settings = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -1,11 +1,11 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>The commands that features need, with arguments for a trial. A test compares them with the table in docs/redis.md.</summary>
-/// <param name="Purpose">What does not work without them.</param>
-/// <param name="Commands">The commands, with a comma between two. KEY, CHANNEL and PATTERN stand for those of the sandbox.</param>
+/// <summary>Lists the commands that a feature needs, with arguments for testing them. A test compares them with the table in docs/redis.md.</summary>
+/// <param name="Purpose">The feature that doesn't work without the commands.</param>
+/// <param name="Commands">The comma-separated commands. KEY, CHANNEL and PATTERN are placeholders for names in the sandbox.</param>
 internal sealed record Permissions(string Purpose, string Commands)
 {
-    // Redis checks the number of arguments before the permission, and their meaning after it. So an argument may be wrong, but not missing.
+    // Redis checks the argument count before the permission, and the argument values after it. An argument can therefore be invalid, but not missing.
     public static IReadOnlyList<Permissions> All { get; } =
     [
         new(
@@ -16,22 +16,23 @@ internal sealed record Permissions(string Purpose, string Commands)
         new("messages to waiters", "subscribe CHANNEL, unsubscribe CHANNEL, publish CHANNEL 0, pubsub numsub"),
         new("readers, semaphores and AllOf", "zcard KEY, zremrangebyscore KEY 0 0"),
         new("administration", "scan 0 match PATTERN count 1, zcard KEY, zcount KEY 0 0, zrangebyscore KEY 0 0"),
-        new("elections and idempotent answers", "hget KEY 0, hmget KEY 0, hmset KEY 0 0 0"),
+        new("elections and idempotent responses", "hget KEY 0, hmget KEY 0, hmset KEY 0 0 0"),
         new("ReplicaAcks", "wait 0 1") { NeedsReplicas = true },
         new(
             "versioned values",
             "hget KEY 0, hmget KEY 0, hset KEY 0 0 0, zcard KEY, zrangebyscore KEY 0 0, scan 0 match PATTERN count 1, zlexcount KEY - +, zrangebylex KEY - +, "
-            + "rpush KEY 0, lindex KEY 0, llen KEY, lrange KEY 0 0, ltrim KEY 0 0, lpop KEY, xadd KEY 0-0 0 0, xdel KEY 0, xrange KEY - +, unlink KEY, publish CHANNEL 0") { IsOfStore = true },
+            + "rpush KEY 0, lindex KEY 0, llen KEY, lrange KEY 0 0, ltrim KEY 0 0, lpop KEY, xadd KEY 0-0 0 0, xdel KEY 0, xrange KEY - +, "
+            + "unlink KEY, publish CHANNEL 0") { IsOfStore = true },
     ];
 
-    /// <summary>Whether no lock is reliable without them.</summary>
+    /// <summary>Gets a value indicating whether every lock requires the commands.</summary>
     public bool IsEssential { get; init; }
 
     public bool IsOfStore { get; init; }
 
-    /// <summary>Whether only a primary with replicas needs them.</summary>
+    /// <summary>Gets a value indicating whether only a primary with replicas needs the commands.</summary>
     public bool NeedsReplicas { get; init; }
 
-    /// <summary>The words of each command.</summary>
+    /// <summary>Gets each command as its name followed by its arguments.</summary>
     public IEnumerable<string[]> Trials => Commands.Split(", ").Select(command => command.Split(' '));
 }

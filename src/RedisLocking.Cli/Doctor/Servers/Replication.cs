@@ -1,27 +1,30 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Checks the replicas of a primary, and that the primary stops granting when it is cut off from them.</summary>
+/// <summary>Checks the replicas of a primary, and that the primary stops accepting writes when it's isolated from them.</summary>
 internal static class Replication
 {
     public const string CureOfTooFew = "Start the missing replicas, or lower min-replicas-to-write.";
 
-    private const string Asynchronous = "A failover can lose the newest grants, unless you use ReplicaAcks.";
+    private const string Asynchronous = "A failover can lose the most recent acquisitions, unless you use ReplicaAcks.";
 
     public static Verdict Check(Node primary, bool isCluster)
     {
         if (primary.ReplicaCount is not { } count)
-            return Verdict.Unknown("INFO does not tell whether there are replicas.", $"Look it up in the settings of your server or service. {Asynchronous}");
+            return Verdict.Unknown("INFO does not report whether there are replicas.", $"Look it up in the settings of your server or service. {Asynchronous}");
 
         var replicas = $"The primary has {Sentence.Count(count, "replica", "replicas")}";
         var required = RequiredReplicas(primary);
         if (required > count)
-            return Verdict.Failed($"{replicas}, but min-replicas-to-write is {required}. It refuses all writes.", CureOfTooFew);
+            return Verdict.Failed($"{replicas}, but min-replicas-to-write is {required}. It rejects all writes.", CureOfTooFew);
         if (count == 0)
-            return Verdict.Ok("No replica is connected. There are no locks while the server is down.");
+            return Verdict.Ok("No replica is connected. Locks are unavailable while the server is down.");
         if (primary.Replicas.Any(replica => replica.GetValueOrDefault("state", "online") != "online"))
-            return Verdict.Warning($"{replicas}, but not all have copied its data.", "Run this again later. If it stays so, read the log of the replica.");
+        {
+            return Verdict.Warning(
+                $"{replicas}, but not all of them are synchronized.", "Run this again later. If the warning persists, check the log of the replica.");
+        }
 
-        // A primary of a Cluster stops by itself when it cannot reach the others.
+        // A primary in Redis Cluster stops accepting writes automatically when it can't reach the other nodes.
         if (isCluster)
             return Verdict.Ok($"{replicas}. {Asynchronous}");
 
@@ -29,13 +32,15 @@ internal static class Replication
         if (required > 0 || primary.Info.ContainsKey("min_slaves_good_slaves"))
             return Verdict.Ok($"{replicas}, and min-replicas-to-write is set. {Asynchronous}");
         return required is null
-            ? Verdict.Unknown($"{replicas}, but CONFIG does not tell min-replicas-to-write.", "Look it up in the settings of your server or service. With 0, a primary that is cut off goes on granting after a failover.")
+            ? Verdict.Unknown(
+                $"{replicas}, but CONFIG does not report min-replicas-to-write.",
+                "Look it up in the settings of your server or service. With 0, an isolated primary continues to grant locks after a failover.")
             : Verdict.Warning(
-                $"{replicas}, but requires none. If it is cut off, it goes on granting after a failover.",
-                "Set min-replicas-to-write to 1, with min-replicas-max-lag above 0. Have two replicas, so that one remains after a failover.");
+                $"{replicas}, but requires none. If it is isolated, it continues to grant locks after a failover.",
+                "Set min-replicas-to-write to 1, with min-replicas-max-lag above 0. Run two replicas, so that one remains after a failover.");
     }
 
-    // A lag of 0 switches the requirement off.
+    // A maximum lag of 0 disables the requirement.
     private static long? RequiredReplicas(Node primary) =>
         primary.Settings.GetValueOrDefault("min-replicas-max-lag") == "0" ? 0 : Node.Number(primary.Settings.GetValueOrDefault("min-replicas-to-write"));
 }

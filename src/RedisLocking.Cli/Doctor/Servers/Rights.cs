@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// Sends every command that a feature needs, and names all that the ACL refuses. The features alone would show one missing command
-/// at a time, and none that only a rare path of a script calls.
+/// Sends every command that a feature needs, and reports all that the ACL denies. The feature tests alone would reveal one missing command at a time, and
+/// would miss the commands that a script calls only rarely.
 /// </summary>
 internal sealed class Rights(DoctorClient client, Sandbox sandbox, Survey survey)
 {
@@ -14,11 +14,11 @@ internal sealed class Rights(DoctorClient client, Sandbox sandbox, Survey survey
 
     public async Task<Verdict> CheckAsync(CancellationToken cancellationToken)
     {
-        // After a refused login, the client goes on as the user 'default' if that one has no password.
+        // If authentication fails, the client continues as the user 'default' if that user has no password.
         if (client.User is not "default" and var user && (string?)await client.UnlessRefusedAsync("ACL", "WHOAMI") is "default")
         {
             return Verdict.Failed(
-                $"The login as '{user}' was refused, and all commands ran as 'default', which has no password.", "Correct the user or the password.");
+                $"Authentication as '{user}' failed, and all commands ran as 'default', which has no password.", "Correct the user or the password.");
         }
 
         var primaries = new List<(string Address, MissingRules Rules)>();
@@ -30,7 +30,7 @@ internal sealed class Rights(DoctorClient client, Sandbox sandbox, Survey survey
     }
 
     private static Verdict VerdictOf(MissingRules rules) => rules.IsEmpty
-        ? Verdict.Ok("The user may use all commands, keys and channels that are needed.")
+        ? Verdict.Ok("The user has access to all required commands, keys and channels.")
         : new Verdict(rules.AreEssential ? Status.Failed : Status.Warning, $"The Redis user lacks {rules.Summary}.");
 
     private string AdviceFor(List<(string Address, MissingRules Rules)> primaries)
@@ -41,7 +41,8 @@ internal sealed class Rights(DoctorClient client, Sandbox sandbox, Survey survey
             ? $": {groups[0].Key}"
             : $", {string.Join("; ", groups.Select(same => $"on {string.Join(", ", same)}: {same.Key}"))}";
         var hasReplicas = survey.Nodes.Any(node => !node.IsPrimary || node.ReplicaCount > 0);
-        return $"Add the rules for the features that you use. {(hasReplicas ? $"{OnEveryServer} " : "")}For all{commands}";
+        var replicaNote = hasReplicas ? $"{OnEveryServer} " : "";
+        return $"Add the rules for the features that you use. {replicaNote}For all{commands}";
     }
 
     private async Task<MissingRules> FindMissingAsync(Node primary, CancellationToken cancellationToken)
@@ -72,19 +73,28 @@ internal sealed class Rights(DoctorClient client, Sandbox sandbox, Survey survey
             "subscribe" => multiplexer.GetSubscriber().SubscribeAsync(channel, static (_, _) => { }),
             "unsubscribe" => multiplexer.GetSubscriber().UnsubscribeAsync(channel),
 
-            // A key leads the client to its node of a Cluster. Other commands must be sent to the node.
-            _ when primary.Slot is not null && !words.Contains("KEY", StringComparer.Ordinal) => multiplexer.GetServer(primary.EndPoint).ExecuteAsync(words[0], arguments),
+            // In Redis Cluster, the client routes a command by its key. A command without a key must be sent to the node explicitly.
+            _ when primary.Slot is not null && !words.Contains("KEY", StringComparer.Ordinal) =>
+                multiplexer.GetServer(primary.EndPoint).ExecuteAsync(words[0], arguments),
             _ => multiplexer.GetDatabase().ExecuteAsync(words[0], arguments, ScriptRunner.OnPrimary),
         });
 
-        var pattern = words.Contains("CHANNEL", StringComparer.Ordinal) ? area.ChannelRule
-            : words.Contains("KEY", StringComparer.Ordinal) ? area.KeyRule
-            : null;
+        var pattern = GetPatternRule(words, area);
+        return new TriedCommand(permissions, words[0], pattern, GetMissingRule(refusal, words[0], pattern ?? area.KeyRule));
+    }
 
-        // Redis checks the ACL first, so a command with any other error is allowed.
-        var missing = refusal?.StartsWith("NOPERM", StringComparison.Ordinal) != true ? null
-            : refusal.Contains(" to run ", StringComparison.Ordinal) ? $"+{words[0]}"
-            : pattern ?? area.KeyRule;
-        return new TriedCommand(permissions, words[0], pattern, missing);
+    private static string? GetPatternRule(string[] words, KeyArea area)
+    {
+        if (words.Contains("CHANNEL", StringComparer.Ordinal))
+            return area.ChannelRule;
+        return words.Contains("KEY", StringComparer.Ordinal) ? area.KeyRule : null;
+    }
+
+    private static string? GetMissingRule(string? error, string command, string patternRule)
+    {
+        // Redis checks the ACL first, so a command that fails with any other error is allowed.
+        if (error is null || !error.StartsWith("NOPERM", StringComparison.Ordinal))
+            return null;
+        return error.Contains(" to run ", StringComparison.Ordinal) ? $"+{command}" : patternRule;
     }
 }
