@@ -25,11 +25,15 @@ internal sealed record CampaignRequest
     [StringLength(128, MinimumLength = 1)]
     public string? Owner { get; init; }
 
+    /// <summary>Validates the request, and converts it to acquire parameters.</summary>
     /// <exception cref="ProblemException">A property of the request is invalid.</exception>
-    public AcquireTerms Terms(TimeSpan maxWait) =>
-        AcquireTerms.Of(
-            new AcquireRequest { Ttl = Ttl, Wait = Wait, Owner = Owner }, maxWait) with { Form = Events.LockForm.Election, Value = Checked(Value) };
+    public AcquireTerms Terms(TimeSpan maxWait)
+    {
+        var request = new AcquireRequest { Ttl = Ttl, Wait = Wait, Owner = Owner };
+        return AcquireTerms.Of(request, maxWait) with { Form = Events.LockForm.Election, Value = Checked(Value) };
+    }
 
+    /// <summary>Validates a leader's value and returns it.</summary>
     /// <exception cref="ProblemException">The value is invalid.</exception>
     public static string Checked(string? value)
     {
