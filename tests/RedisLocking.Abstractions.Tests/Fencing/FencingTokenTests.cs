@@ -92,7 +92,7 @@ public sealed class FencingTokenTests
     [InlineData("token")]
     public void Parse_AnythingElse_Throws(string text)
     {
-        Should.Throw<FormatException>(() => FencingToken.Parse(text)).Message.ShouldContain("1 or more");
+        Should.Throw<FormatException>(() => FencingToken.Parse(text)).Message.ShouldContain("positive integer");
         FencingToken.TryParse(text, null, out var token).ShouldBeFalse();
         token.ShouldBe(default);
     }

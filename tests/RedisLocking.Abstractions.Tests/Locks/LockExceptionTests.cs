@@ -11,7 +11,7 @@ public sealed class LockExceptionTests
         var conflict = new LockConflictException(Name, TimeSpan.Zero);
 
         conflict.ShouldBeAssignableTo<LockException>()!.Name.ShouldBe(Name);
-        conflict.Message.ShouldBe("Lock 'order:42' is held by somebody else.");
+        conflict.Message.ShouldBe("Lock 'order:42' is held by another caller.");
         conflict.RetryAfter.ShouldBeNull();
     }
 
@@ -20,13 +20,13 @@ public sealed class LockExceptionTests
     {
         var conflict = new LockConflictException(Name, TimeSpan.FromMilliseconds(1500), TimeSpan.FromSeconds(1));
 
-        conflict.Message.ShouldBe("Lock 'order:42' is held by somebody else; waited 1.5 s for it.");
+        conflict.Message.ShouldBe("Lock 'order:42' is held by another caller; waited 1.5 s for it.");
         conflict.RetryAfter.ShouldBe(TimeSpan.FromSeconds(1));
     }
 
     [Fact]
     public void Conflict_OfAHostileName_PrintsNoControlCharacter() =>
-        new LockConflictException("a\nb", TimeSpan.Zero).Message.ShouldBe("Lock 'a\\u000Ab' is held by somebody else.");
+        new LockConflictException("a\nb", TimeSpan.Zero).Message.ShouldBe("Lock 'a\\u000Ab' is held by another caller.");
 
     [Fact]
     public void Unavailable_KeepsMessageAndCause()

@@ -161,7 +161,7 @@ public sealed class RunAsyncTests : IDisposable
         var loss = await Should.ThrowAsync<LockLostException>(() => _lock.RunAsync((_, _) => Task.CompletedTask));
 
         loss.Name.ShouldBe(Name);
-        loss.Message.ShouldContain("found the lock free or held by somebody else");
+        loss.Message.ShouldContain("the lock was free or held by another caller");
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class LockNameTests
 
     [Fact]
     public void Constructor_Empty_ThrowsWithTheLimit() =>
-        Should.Throw<ArgumentException>(() => new LockName("")).Message.ShouldContain("must not be empty: it is 1 to 1,024 bytes");
+        Should.Throw<ArgumentException>(() => new LockName("")).Message.ShouldContain("must not be empty. It must be 1 to 1,024 bytes");
 
     [Theory]
     [InlineData("x", 1024)]

@@ -24,7 +24,7 @@ public abstract partial class AdministrationContract<TFixture>
         forced.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
         (forced.Holders.ShouldHaveSingleItem().LeaseId, forced.Holders[0].Owner).ShouldBe((lease.LeaseId, "ada"));
         await lease.Lost.CancelledAsync();
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("an administrator took the lock away");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("is lost: an administrator");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await lease.DisposeAsync();
         await using var next = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -44,7 +44,7 @@ public abstract partial class AdministrationContract<TFixture>
         forced.FencingToken.ShouldBeGreaterThan(detached.FencingToken);
         (forced.Holders.ShouldHaveSingleItem().IsDetached, forced.Holders[0].Owner).ShouldBe((true, "ada"));
         await held.Lost.CancelledAsync();
-        Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("an administrator took the lock away");
+        Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("is lost: an administrator");
         (await held.ReleaseAsync().WithPatience()).ShouldBeFalse();
         (await detached.CheckAsync().WithPatience()).ShouldBeNull();
         (await detached.RenewAsync().WithPatience()).ShouldBeFalse();

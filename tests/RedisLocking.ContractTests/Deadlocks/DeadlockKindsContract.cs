@@ -24,7 +24,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         victim.Name.Value.ShouldBe("a");
         victim.Message.ShouldBe(
             $"Deadlock: this caller holds lock 'b' and waited for 'a'. Owner 'billing' in process {Environment.ProcessId} on {Environment.MachineName} "
-            + "holds 'a' and waits for 'b'. Release this caller's locks and start again.");
+            + "holds 'a' and waits for 'b'. Release this caller's locks and retry the operation.");
     }
 
     [TimedFact]

@@ -22,7 +22,7 @@ public sealed class VictimTimeTests
         var (older, younger) = (first.Start(() => locks.Mutex("b").AcquireAsync(wait)), second.Start(() => locks.Mutex("a").AcquireAsync(wait)));
 
         time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.BecomesTrueAsync(() => log.Count("holds 'a' and waits for 'b'. The wait for lock 'a' is ended in") == 1, "the cycle is logged");
+        await Eventually.BecomesTrueAsync(() => log.Count("holds 'a' and waits for 'b'. The wait for lock 'a' will be aborted in") == 1, "the cycle is logged");
         time.Advance(TimeSpan.FromMilliseconds(dueMilliseconds - 1000));
 
         (await Should.ThrowAsync<LockDeadlockException>(younger.WithPatience())).Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));

@@ -121,6 +121,6 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
         (await detached.CheckAsync().WithPatience()).ShouldBeNull();
         (await detached.RenewAsync().WithPatience()).ShouldBeFalse();
         (await detached.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        (await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithPatience())).Message.ShouldContain("ended");
+        (await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithPatience())).Message.ShouldContain("detached lease");
     }
 }

@@ -43,7 +43,7 @@ public abstract partial class ElectionContract<TFixture>
         using var giveUp = new CancellationTokenSource();
         var waiting = OtherLocks.Election("billing");
         var campaign = waiting.CampaignAsync("c", giveUp.Token).AsTask();
-        (await Should.ThrowAsync<InvalidOperationException>(() => waiting.CampaignAsync("d").WithPatience())).Message.ShouldContain("already campaigns");
+        (await Should.ThrowAsync<InvalidOperationException>(() => waiting.CampaignAsync("d").WithPatience())).Message.ShouldContain("already campaigning");
         await giveUp.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => campaign.WithPatience());
     }

@@ -24,10 +24,10 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     }
 
     [Theory]
-    [InlineData(HeldAs.Reader, HeldAs.Writer, "it needs the writer's lock")]
-    [InlineData(HeldAs.Reader, HeldAs.Mutex, "another kind")]
-    [InlineData(HeldAs.Mutex, HeldAs.Reader, "another kind")]
-    [InlineData(HeldAs.Permit, HeldAs.Mutex, "another kind")]
+    [InlineData(HeldAs.Reader, HeldAs.Writer, "it needs the write lock")]
+    [InlineData(HeldAs.Reader, HeldAs.Mutex, "a different lock type")]
+    [InlineData(HeldAs.Mutex, HeldAs.Reader, "a different lock type")]
+    [InlineData(HeldAs.Permit, HeldAs.Mutex, "a different lock type")]
     public async Task A_lease_that_keeps_out_fewer_callers_is_not_shared(HeldAs held, HeldAs wanted, string reason)
     {
         var outer = held == HeldAs.Permit ? Locks.Semaphore("catalog", 3) : Locks.Lock(held, "catalog");

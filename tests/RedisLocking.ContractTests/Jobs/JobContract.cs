@@ -112,7 +112,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         await Job.RunOnceAsync(Monday, Succeed).WithPatience();
 
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(DateTimeOffset.UnixEpoch, MustNotRun))).Message.ShouldContain(
-            "the scheduler gave none");
+            "the scheduler did not specify one");
     }
 
     [Fact]

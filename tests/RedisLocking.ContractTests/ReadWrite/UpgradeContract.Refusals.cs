@@ -9,12 +9,12 @@ public abstract partial class UpgradeContract<TFixture>
     {
         await using (var writer = await WriteAsync(Locks))
         {
-            (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithPatience())).Message.ShouldContain("'catalog' is already a writer's");
+            (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithPatience())).Message.ShouldContain("'catalog' is already a write lease");
             writer.ThrowIfLost();
         }
 
         await using var reader = await ReadAsync(Locks);
-        (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithPatience())).Message.ShouldContain("'catalog' is already a reader's");
+        (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithPatience())).Message.ShouldContain("'catalog' is already a read lease");
         reader.ThrowIfLost();
     }
 

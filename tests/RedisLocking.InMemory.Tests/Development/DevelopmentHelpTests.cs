@@ -23,7 +23,7 @@ public sealed class DevelopmentHelpTests : IDisposable
         var refused = await Should.ThrowAsync<LockHeldByFlowException>(() => ShipAsync(InvoiceAsync).WithPatience());
 
         refused.Message.ShouldMatch(@"^Lock 'order:42' is already held by this async flow, which would wait for itself\. " +
-            @"It was taken at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.ShipAsync \(.*DevelopmentHelpTests\.cs:\d+\) " +
+            @"It was acquired at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.ShipAsync \(.*DevelopmentHelpTests\.cs:\d+\) " +
             @"and requested again at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.InvoiceAsync \(.*DevelopmentHelpTests\.cs:\d+\)\.$");
     }
 
@@ -37,8 +37,8 @@ public sealed class DevelopmentHelpTests : IDisposable
         }
 
         var hint = _warnings.Lines.ShouldHaveSingleItem();
-        hint.ShouldStartWith("Deadlock hint: locks 'stock:7' and 'order:42' are taken in opposite orders; 'order:42' under 'stock:7' at ");
-        hint.ShouldMatch(@"at .*\.StockThenOrderAsync \(.*\), the other way round at .*\.OrderThenStockAsync \(");
+        hint.ShouldStartWith("Deadlock hint: locks 'stock:7' and 'order:42' are acquired in opposite orders. 'order:42' is requested while 'stock:7' is held at ");
+        hint.ShouldMatch(@"at .*\.StockThenOrderAsync \(.*\), and the reverse occurs at .*\.OrderThenStockAsync \(");
     }
 
     [Fact]

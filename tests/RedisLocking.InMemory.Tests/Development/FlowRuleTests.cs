@@ -26,7 +26,7 @@ public sealed class FlowRuleTests : IDisposable
         await first.DisposeAsync();
 
         await using var granted = await second.WithPatience();
-        _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {Site}, .* took at {Site}");
+        _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {Site}, .* acquired at {Site}");
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class FlowRuleTests : IDisposable
 
         var refused = await Should.ThrowAsync<LockHeldByFlowException>(async () => await locks.Mutex("a").AcquireAsync(Wait));
 
-        refused.Message.ShouldMatch($"It was taken at {Site} and requested again at {Site}");
+        refused.Message.ShouldMatch($"It was acquired at {Site} and requested again at {Site}");
     }
 
     [Fact]

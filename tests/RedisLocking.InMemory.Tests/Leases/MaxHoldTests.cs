@@ -28,7 +28,7 @@ public sealed class MaxHoldTests : IDisposable
 
         _time.Advance(OneTick);
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldBe(
-            "The lease of lock 'order:42' is lost: it was held for its MaxHold of 00:00:05. Somebody else may hold it now.");
+            "The lease on lock 'order:42' is lost: it was held for its MaxHold of 00:00:05. Another caller might hold the lock.");
         lost.IsCancellationRequested.ShouldBeTrue();
         (await _locks.Mutex("order:42").TryAcquireAsync()).ShouldNotBeNull();
     }

@@ -123,7 +123,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("DEL", "store:revision:history");
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithPatience())).Message.ShouldContain("has no history");
+        (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithPatience())).Message.ShouldContain("History is not enabled");
 
         await _store.History.EnableAsync(new HistoryLimits());
         var kept = await _store.PutAsync("a", 3);

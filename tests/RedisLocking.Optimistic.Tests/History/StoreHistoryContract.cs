@@ -142,7 +142,7 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
 
         async Task ShouldHaveNoneAsync()
         {
-            (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.GetAsOfAsync<int>("a", entry.ModifyRevision))).Message.ShouldContain("has no history");
+            (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.GetAsOfAsync<int>("a", entry.ModifyRevision))).Message.ShouldContain("History is not enabled");
             await Should.ThrowAsync<InvalidOperationException>(async () => await Store.ListChangesAsync<int>(KeyRange.All, 0).ToListAsync());
             await Should.ThrowAsync<InvalidOperationException>(async () => await Store.History.CompactAsync(1));
         }

@@ -104,7 +104,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
         conflict.Attempts.ShouldBe(6);
         conflict.HottestKey.ShouldBe("hot");
         conflict.Message.ShouldContain("6 times");
-        conflict.Message.ShouldContain("5 times it was 'hot'");
+        conflict.Message.ShouldContain("'hot' caused 5 of the conflicts");
         attempts.ShouldBe(6);
         (await Store.GetAsync<int>("result")).ShouldBeNull();
     }

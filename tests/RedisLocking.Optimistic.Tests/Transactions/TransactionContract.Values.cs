@@ -95,8 +95,8 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public void Json_has_no_order_and_must_be_json()
     {
-        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Greater, "{}")).Message.ShouldContain("never greater or less");
-        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Equal, "{a}")).Message.ShouldContain("this is none: '{a}'");
+        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Greater, "{}")).Message.ShouldContain("only Equal and NotEqual");
+        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Equal, "{a}")).Message.ShouldContain("is not valid JSON: '{a}'");
         Should.Throw<ArgumentException>(() => new TransactionRequest([Compare.Value("a").Equal(new Order("ann", [], [], null))], [], [])).Message.ShouldContain("Use store.Txn()");
     }
 
@@ -170,7 +170,7 @@ public abstract partial class TransactionContract<TFixture>
 
     [Fact]
     public void A_version_below_0_is_no_version() =>
-        Should.Throw<ArgumentOutOfRangeException>(() => Compare.Version("a").Equal(-1)).Message.ShouldContain("whole number from 0");
+        Should.Throw<ArgumentOutOfRangeException>(() => Compare.Version("a").Equal(-1)).Message.ShouldContain("integer from 0");
 
     [Fact]
     public async Task More_than_1000_operations_are_refused_wherever_they_stand()

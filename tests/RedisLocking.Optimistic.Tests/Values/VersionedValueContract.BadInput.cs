@@ -17,7 +17,7 @@ public abstract partial class VersionedValueContract<TFixture>
     [Fact]
     public async Task An_expected_version_below_0_is_refused()
     {
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", 1, -1))).Message.ShouldContain("or 0 for no entry");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", 1, -1))).Message.ShouldContain("or 0 if the entry must not exist");
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", new Account { Version = -1 }));
         (await Store.GetAsync<int>("a")).ShouldBeNull();
     }

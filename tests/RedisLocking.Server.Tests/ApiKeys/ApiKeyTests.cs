@@ -53,7 +53,7 @@ public sealed class ApiKeyTests
         var refused = await reader.PostAsync("/v1/locks/b");
         refused.Status.ShouldBe(HttpStatusCode.Forbidden);
         refused.Problem.ShouldBe("forbidden");
-        refused["detail"].ShouldBe("This needs an API key with the scope lock. The key 'reader' has read.");
+        refused["detail"].ShouldBe("This operation requires an API key with the scope lock. The key 'reader' has read.");
         (await reader.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.Forbidden);
         (await reader.GetAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.OK);
 
@@ -100,7 +100,7 @@ public sealed class ApiKeyTests
 
     [Theory]
     [InlineData("Service:ApiKeys:0:Hash=sha256:12", "Hash must be")]
-    [InlineData("Service:ApiKeys:0:Scopes:0=write", "Scopes has 'write'. Allowed are lock, read, store, store-read, admin")]
+    [InlineData("Service:ApiKeys:0:Scopes:0=write", "Scopes has 'write'. The valid scopes are lock, read, store, store-read, admin")]
     [InlineData("Service:ApiKeys:0:Name=", "Name is missing")]
     [InlineData("Service:ApiKeysFile=/nowhere/keys.json", "cannot be read")]
     [InlineData("Service:AllowAnonymous=true", "Remove the keys or AllowAnonymous")]

@@ -19,7 +19,7 @@ public sealed class KeysFileTests
 
     [Fact]
     public void A_file_in_Windows_1252_is_refused_because_a_prefix_would_fit_nothing() =>
-        Read(Right, Encoding.Latin1).Mistake.ShouldBe("It is not UTF-8 at line 1. Save it as UTF-8, and not as ANSI or Windows-1252.");
+        Read(Right, Encoding.Latin1).Mistake.ShouldBe("The file is not UTF-8 at line 1. Save it as UTF-8 instead of ANSI or Windows-1252.");
 
     [Fact]
     public void Comments_trailing_commas_and_other_letter_case_are_read() =>
@@ -40,10 +40,10 @@ public sealed class KeysFileTests
     [InlineData("""{"ApiKeys":[{"Prefixes":"order:"}]}""", "ApiKeys:0:Prefixes must be a list")]
     [InlineData("""{"ApiKeys":[{"Prefixes":[["order:"]]}]}""", "ApiKeys:0:Prefixes:0 must be a text")]
     [InlineData("""{"ApiKeys":[{"Name":"a","name":"b"}]}""", "ApiKeys:0:Name")]
-    [InlineData("{}", "It has no ApiKeys")]
+    [InlineData("{}", "The file has no ApiKeys")]
     [InlineData("[]", "")]
-    [InlineData("", "It is no valid JSON at line 1, character 1: it ends too early.")]
-    [InlineData("{\n  \"ApiKeys\": [}", "It is no valid JSON at line 2, character 15: '}' is not expected there.")]
+    [InlineData("", "The file is no valid JSON at line 1, character 1: it ends too early.")]
+    [InlineData("{\n  \"ApiKeys\": [}", "The file is no valid JSON at line 2, character 15: '}' is not expected there.")]
     [InlineData("{'ApiKeys': []}", "texts and names need straight double quotes")]
     public void A_wrong_file_is_refused_and_the_mistake_is_named(string text, string expected) => KeysFile.Parse(text).Mistake.ShouldNotBeNull().ShouldContain(expected);
 
@@ -81,8 +81,8 @@ public sealed class KeysFileTests
     }
 
     [Theory]
-    [InlineData("""["order:*"]""", "Write 'order:' for all names that begin with it")]
-    [InlineData("""["order:,cart:"]""", "Write several prefixes as several elements")]
+    [InlineData("""["order:*"]""", "Use 'order:' to match all names that start with it")]
+    [InlineData("""["order:,cart:"]""", "Specify each prefix as a separate element")]
     [InlineData("""[]""", "may use all names, because its list of prefixes is empty")]
     public void What_is_probably_not_meant_is_a_doubt(string prefixes, string expected)
     {

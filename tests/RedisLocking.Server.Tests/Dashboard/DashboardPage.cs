@@ -28,9 +28,9 @@ internal sealed class DashboardPage
     /// <summary>What a lock's page says of it in a sentence.</summary>
     public ILocator State => Page.Locator(".state");
 
-    public ILocator Holders => Page.GetByRole(AriaRole.Table, new() { Name = "Who holds it" });
+    public ILocator Holders => Page.GetByRole(AriaRole.Table, new() { Name = "Current holders" });
 
-    public ILocator Events => Page.GetByRole(AriaRole.Table, new() { Name = "What happened, newest first" }).Locator("tbody .event");
+    public ILocator Events => Page.GetByRole(AriaRole.Table, new() { Name = "Events, newest first" }).Locator("tbody .event");
 
     public ILocator Search => Page.GetByRole(AriaRole.Searchbox);
 

@@ -92,7 +92,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await Expect(page.Row("user:2")).ToHaveCountAsync(0);
 
             await page.Search.FillAsync("no such");
-            await Expect(page.Page.GetByText("No held lock has no such in its name or its holder.")).ToBeVisibleAsync();
+            await Expect(page.Page.GetByText("No held lock has no such in its name or holder.")).ToBeVisibleAsync();
         });
     }
 
@@ -141,7 +141,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             }
 
             await page.Search.FillAsync("order:*");
-            await Expect(page.Page.GetByText("An asterisk has no special meaning here.")).ToBeVisibleAsync();
+            await Expect(page.Page.GetByText("Wildcards are not supported.")).ToBeVisibleAsync();
         });
     }
 
@@ -153,16 +153,16 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await service.TakeAsync(name);
         await browser.VisitAsync(service, async page =>
         {
-            await page.Page.GetByLabel("Group by first part").CheckAsync();
+            await page.Page.GetByLabel("Group by prefix").CheckAsync();
             var groups = page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr");
             await Expect(groups).ToHaveTextAsync(["tenant/30", "order:20", "nightly-report10"]);
 
             await page.Link("tenant/").ClickAsync();
             await Expect(page.Locks.Locator("tbody tr")).ToHaveCountAsync(3);
-            await page.Page.GetByLabel("Group by first part").CheckAsync();
+            await page.Page.GetByLabel("Group by prefix").CheckAsync();
             await Expect(groups).ToHaveTextAsync(["tenant/a/20", "tenant/b/10"]);
 
-            await page.Button("Show all locks, not only those that begin with tenant/").ClickAsync();
+            await page.Button("Show all locks, not only those that start with tenant/").ClickAsync();
             await Expect(groups).ToHaveCountAsync(3);
         });
     }
@@ -174,7 +174,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Page.Locator(".command")).ToContainTextAsync($"curl -X POST {new Uri(service.Address, "v1/locks/hello")}");
-            await Expect(page.Page.Locator("#memory")).ToContainTextAsync("In memory: locks are known to this one process only");
+            await Expect(page.Page.Locator("#memory")).ToContainTextAsync("In memory: locks exist only in this process");
             await service.TakeAsync("hello", owner: "me", ttl: "2m");
             await Expect(page.Row("hello")).ToContainTextAsync("me");
             await Expect(page.Page.Locator(".command")).ToHaveCountAsync(0);

@@ -54,11 +54,11 @@ public sealed class HostileNameTests(DashboardBrowser browser)
             for (var left = Seen.Count; left > 0; left--)
             {
                 await page.Locks.GetByRole(AriaRole.Link).First.ClickAsync();
-                await Expect(page.State).ToHaveTextAsync("Held; nobody waits.");
+                await Expect(page.State).ToHaveTextAsync("Held; no waiters.");
                 Seen.Values.ShouldContain(await page.Heading.TextContentAsync());
                 await page.ForceRelease.ClickAsync();
                 await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Force-release" }).ClickAsync();
-                await Expect(page.State).ToHaveTextAsync("Nobody holds it, and nobody waits.");
+                await Expect(page.State).ToHaveTextAsync("Not held; no waiters.");
                 await page.Link("Held locks").ClickAsync();
                 await Expect(page.Locks.GetByRole(AriaRole.Link)).ToHaveCountAsync(left - 1);
             }
@@ -73,7 +73,7 @@ public sealed class HostileNameTests(DashboardBrowser browser)
         await browser.VisitAsync(service, async page =>
         {
             await page.Link("..").ClickAsync();
-            await Expect(page.Trouble).ToContainTextAsync("No web address can carry the name \"..\".");
+            await Expect(page.Trouble).ToContainTextAsync("The name \"..\" cannot be part of a URL.");
         });
     }
 }

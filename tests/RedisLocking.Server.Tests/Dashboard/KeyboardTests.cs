@@ -29,7 +29,7 @@ public sealed class KeyboardTests(DashboardBrowser browser)
             await Expect(page.Row("user:1")).ToHaveCountAsync(0);
 
             await keyboard.PressAsync("Tab");
-            await Expect(page.Page.GetByLabel("Group by first part")).ToBeFocusedAsync();
+            await Expect(page.Page.GetByLabel("Group by prefix")).ToBeFocusedAsync();
             foreach (var column in SortableColumns)
             {
                 await keyboard.PressAsync("Tab");
@@ -50,7 +50,7 @@ public sealed class KeyboardTests(DashboardBrowser browser)
             await keyboard.PressAsync("Tab");
             await keyboard.PressAsync("Enter");
             await Expect(page.Page.GetByRole(AriaRole.Status)).ToBeFocusedAsync();
-            await Expect(page.Page.GetByRole(AriaRole.Status)).ToContainTextAsync("Taken from job-7");
+            await Expect(page.Page.GetByRole(AriaRole.Status)).ToContainTextAsync("Force-released from job-7");
         });
     }
 
@@ -65,7 +65,7 @@ public sealed class KeyboardTests(DashboardBrowser browser)
             await Expect(page.Page.GetByRole(AriaRole.Main)).ToBeVisibleAsync();
             await Expect(page.Page.GetByRole(AriaRole.Search)).ToBeVisibleAsync();
             await Expect(page.Link("Held locks")).ToHaveAttributeAsync("aria-current", "page");
-            await Expect(page.Locks.GetByRole(AriaRole.Columnheader)).ToHaveTextAsync(["Lock", "Holder", "Held for", "Ends in", "Waiting"]);
+            await Expect(page.Locks.GetByRole(AriaRole.Columnheader)).ToHaveTextAsync(["Lock", "Holder", "Held for", "Expires in", "Waiting"]);
             await Expect(page.Locks.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync("order:42");
 
             await page.UntilLiveAsync();

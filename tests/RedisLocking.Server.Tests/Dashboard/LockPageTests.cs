@@ -21,13 +21,13 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Heading).ToHaveTextAsync(Name);
             await Expect(page.Page).ToHaveTitleAsync("order:42 · RedisLocking");
             await Expect(page.Holders).ToContainTextAsync("the second");
-            await Expect(page.State).ToHaveTextAsync("Held; nobody waits.");
-            await Expect(page.Events).ToHaveTextAsync(["granted", "released", "granted"]);
+            await Expect(page.State).ToHaveTextAsync("Held; no waiters.");
+            await Expect(page.Events).ToHaveTextAsync(["acquired", "released", "acquired"]);
             await page.UntilLiveAsync();
 
             await service.ReleaseAsync(lease);
-            await Expect(page.State).ToHaveTextAsync("Nobody holds it, and nobody waits.");
-            await Expect(page.Events).ToHaveTextAsync(["released", "granted", "released", "granted"]);
+            await Expect(page.State).ToHaveTextAsync("Not held; no waiters.");
+            await Expect(page.Events).ToHaveTextAsync(["released", "acquired", "released", "acquired"]);
             await Expect(page.ForceRelease).ToBeHiddenAsync();
         }, DashboardPage.AddressOf(Name));
     }
@@ -43,12 +43,12 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await page.ForceRelease.ClickAsync();
             await Expect(page.Dialog.GetByRole(AriaRole.Heading)).ToHaveTextAsync("Force-release order:42?");
             await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-7 (detached)");
-            await Expect(page.Dialog).ToContainTextAsync("Their code goes on running.");
+            await Expect(page.Dialog).ToContainTextAsync("Their code continues to run.");
             await Expect(page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Cancel" })).ToBeFocusedAsync();
 
             await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Force-release" }).ClickAsync();
             await Expect(page.Dialog).ToHaveCountAsync(0);
-            await Expect(page.Page.GetByRole(AriaRole.Status)).ToContainTextAsync("Taken from job-7 (detached). Token ");
+            await Expect(page.Page.GetByRole(AriaRole.Status)).ToContainTextAsync("Force-released from job-7 (detached). A resource that has seen token ");
             await Expect(page.Events.First).ToHaveTextAsync("force-released");
             await Expect(page.ForceRelease).ToBeHiddenAsync();
         }, DashboardPage.AddressOf(Name));
@@ -85,7 +85,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await service.ReleaseAsync(lease);
             await service.TakeAsync(Name, owner: "job-8");
             await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-8 (detached)");
-            await Expect(page.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("The holders have changed since you asked.");
+            await Expect(page.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("The holders have changed.");
             await Expect(page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Cancel" })).ToBeFocusedAsync();
         }, DashboardPage.AddressOf(Name));
     }
@@ -143,7 +143,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
         await using var other = await service.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero);
         await browser.VisitAsync(service, async page =>
         {
-            await Expect(page.State).ToHaveTextAsync("Held by 2; nobody waits.");
+            await Expect(page.State).ToHaveTextAsync("Held by 2; no waiters.");
             await Expect(page.Holders.Locator("tbody tr")).ToHaveCountAsync(2);
             await Expect(page.Holders).ToContainTextAsync($"{Environment.MachineName} · process {Environment.ProcessId}");
             await Expect(page.Holders).ToContainTextAsync("no label");

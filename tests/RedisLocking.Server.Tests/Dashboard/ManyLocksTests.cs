@@ -55,7 +55,7 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
         await Expect(rows.First).ToContainTextAsync("order:99997");
 
         await page.Search.FillAsync("");
-        await page.Page.GetByLabel("Group by first part").CheckAsync();
+        await page.Page.GetByLabel("Group by prefix").CheckAsync();
         await Expect(page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr")).ToHaveTextAsync(["order:100,0000"]);
     });
 

@@ -22,8 +22,8 @@ public sealed class OutageTests(DashboardBrowser browser)
             try
             {
                 await page.Search.FillAsync("order"); // Typing reads at once, so that nobody waits for the next round.
-                await Expect(page.Trouble).ToContainTextAsync("The service cannot say which locks are held.");
-                await Expect(page.Trouble).ToContainTextAsync("What you see is old");
+                await Expect(page.Trouble).ToContainTextAsync("The service cannot read the locks");
+                await Expect(page.Trouble).ToContainTextAsync("The data is out of date");
                 await Expect(page.Page.Locator(".live")).ToHaveTextAsync("not live");
                 await Expect(page.Row("order:1")).ToBeVisibleAsync();
             }
@@ -47,7 +47,7 @@ public sealed class OutageTests(DashboardBrowser browser)
             await page.UntilLiveAsync();
             await page.Page.Context.SetOfflineAsync(true);
             await page.Search.FillAsync("order");
-            await Expect(page.Trouble).ToContainTextAsync("The lock service does not answer. What you see is old");
+            await Expect(page.Trouble).ToContainTextAsync("The lock service did not respond. The data is out of date");
             await Expect(page.Row("order:1")).ToBeVisibleAsync();
 
             await page.Page.Context.SetOfflineAsync(false);

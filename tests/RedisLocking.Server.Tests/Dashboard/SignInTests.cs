@@ -16,9 +16,9 @@ public sealed class SignInTests(DashboardBrowser browser)
         {
             await Expect(page.Heading).ToHaveTextAsync("Sign in");
             await page.SignInAsync("a key that nobody has");
-            await Expect(page.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The service does not know this key.");
+            await Expect(page.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The API key is not valid.");
             await page.SignInAsync("no-such-key");
-            await Expect(page.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The service does not know this key.");
+            await Expect(page.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The API key is not valid.");
 
             await page.SignInAsync(DashboardService.ReadKey);
             await Expect(page.Row("order:1")).ToBeVisibleAsync();
@@ -60,7 +60,7 @@ public sealed class SignInTests(DashboardBrowser browser)
         await browser.VisitAsync(service, async page =>
         {
             await page.SignInAsync(DashboardService.LockKey);
-            await Expect(page.Trouble).ToContainTextAsync("Your API key may not see this: it takes the scope read");
+            await Expect(page.Trouble).ToContainTextAsync("Your API key needs the read scope");
         });
     }
 }

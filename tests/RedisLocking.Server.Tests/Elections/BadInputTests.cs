@@ -14,7 +14,7 @@ public sealed class BadInputTests
     [Theory]
     [InlineData("{}", "a JSON object with a value")]
     [InlineData("null", "a JSON object with a value")]
-    [InlineData("""{"value": 7}""", "It is wrong at $.value")]
+    [InlineData("""{"value": 7}""", "The error is at $.value")]
     [InlineData("""{"value": null}""", "value must be a string")]
     [InlineData("""{"value": "a", "value": "b"}""", "a JSON object with a value")]
     [InlineData("""{"value": "a", "permits": 3}""", "a JSON object with a value")]
@@ -46,7 +46,7 @@ public sealed class BadInputTests
         foreach (var answer in new[] { await service.Http.PutAsync(elected.Lease + "/value", new { value = LongestValue + "x" }), await service.Http.PostAsync("/v1/elections/other", new { value = LongestValue + "x" }) })
         {
             answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-            answer["detail"].ShouldBe("A leader's value has at most 65,536 bytes of UTF-8; this one has 65537.");
+            answer["detail"].ShouldBe("A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.");
         }
 
         (await service.Http.PostAsync("/v1/elections/other", new { value = new string('x', 500_000) })).Status.ShouldBe(HttpStatusCode.RequestEntityTooLarge);

@@ -44,7 +44,7 @@ public sealed class CampaignTests(RedisServerFixture redis)
         foreach (var wait in new[] { "0s", "200ms" })
         {
             var refused = await service.Http.PostAsync("/v1/elections/billing", new { value = "second", wait });
-            (refused.Status, refused.Problem, refused["title"], refused.Headers["Retry-After"]).ShouldBe((HttpStatusCode.Conflict, "conflict", "Somebody else leads", "1"));
+            (refused.Status, refused.Problem, refused["title"], refused.Headers["Retry-After"]).ShouldBe((HttpStatusCode.Conflict, "conflict", "Another candidate is the leader", "1"));
         }
 
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("first");

@@ -63,7 +63,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         var granted = await _other.Http.PostAsync("/v1/locks/a", Long, Key);
 
         RestoreRedis();
-        await Eventually.BecomesTrueAsync(() => _log.Count("unconfirmed grant of lock 'a' is done") == 1, "the replica has settled the grant");
+        await Eventually.BecomesTrueAsync(() => _log.Count("unconfirmed acquisition of lock 'a' has completed") == 1, "the replica has settled the grant");
         await _cut.StopAsync();
 
         (await _other.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
@@ -98,7 +98,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         RestoreRedis();
 
         await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease has ended");
-        await Eventually.BecomesTrueAsync(() => _log.Count("The release of lock 'a' is done") == 1, "the log says so");
+        await Eventually.BecomesTrueAsync(() => _log.Count("The release of lock 'a' has completed") == 1, "the log says so");
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         var responses = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => _cut.Http.DeleteAsync(acquired.Lease, Key)));
 
         responses.ShouldAllBe(response => response.Status == HttpStatusCode.ServiceUnavailable);
-        _log.Count("The release of lock 'a' has failed").ShouldBe(1);
+        _log.Count("The release of lock 'a' failed").ShouldBe(1);
         RestoreRedis();
         await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(acquired.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
     }

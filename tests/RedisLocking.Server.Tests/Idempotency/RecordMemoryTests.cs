@@ -78,7 +78,7 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
 
         await Eventually.BecomesTrueAsync(async () => await LongestRecordAsync() <= RecordTimes.Overlap, "the record was shortened");
         (await _service.Http.DeleteAsync(granted.Lease, Key)).Status.ShouldBe(HttpStatusCode.NoContent);
-        (await _service.Http.PostAsync("/v1/locks/b"))["detail"].ShouldContain("find out what fills it");
+        (await _service.Http.PostAsync("/v1/locks/b"))["detail"].ShouldContain("find out what uses it");
     }
 
     [Fact]

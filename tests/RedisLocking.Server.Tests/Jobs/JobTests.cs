@@ -100,7 +100,7 @@ public sealed class JobTests(RedisServerFixture redis)
             (mutex, "complete", new { occurrence = "9999-01-01T03:00:00Z" }, "at most 10 minutes ahead"),
             (mutex, "begin", new { occurrence = Monday, maxAttempts = 0 }, "maxAttempts must be 1 or more"),
             (mutex, "begin?application=a%0Ab", new { occurrence = Monday }, "without control characters"),
-            (mutex, "begin?schedule=nightly", new { occurrence = Monday }, "schedule needs application"),
+            (mutex, "begin?schedule=nightly", new { occurrence = Monday }, "schedule requires application"),
             (mutex, "cancel", new { attempt = 0 }, "attempt must be 1 or more"),
             (permit, "begin", new { occurrence = Monday }, "one mutex"),
             (leader, "begin", new { occurrence = Monday }, "one mutex"),

@@ -15,7 +15,7 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("""{"ttl":"-1s"}""", "ttl must be a number and a unit")]
     [InlineData("""{"ttl":"1e3s"}""", "ttl must be a number and a unit")]
     [InlineData("""{"ttl":"99999999999999s"}""", "ttl must be from 100ms to 24h")]
-    [InlineData("""{"ttl":30}""", "ttl and wait as texts such as \"30s\", owner and mode as texts, and permits as a whole number. It is wrong at $.ttl.")]
+    [InlineData("""{"ttl":30}""", "ttl and wait as strings such as \"30s\", owner and mode as strings, and permits as an integer. The error is at $.ttl.")]
     [InlineData("""{"ttl":"25h"}""", "ttl must be from 100ms to 24h")]
     [InlineData("""{"ttl":"99ms"}""", "ttl must be from 100ms to 24h")]
     [InlineData("""{"ttl":"999999999999h"}""", "ttl must be from 100ms to 24h")]
@@ -27,10 +27,10 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("""{"permits":0}""", "permits must be from 1 to 1000000")]
     [InlineData("""{"permits":1000001}""", "permits must be from 1 to 1000000")]
     [InlineData("""{"permits":2,"mode":"read"}""", "Remove one of them")]
-    [InlineData("""{"permits":"2"}""", "wrong at $.permits")]
+    [InlineData("""{"permits":"2"}""", "error is at $.permits")]
     [InlineData("""{"owner":""}""", "owner must have 1 to 128 characters")]
     [InlineData("""{"owner":"a\nb"}""", "owner must have 1 to 128 characters")]
-    [InlineData("""{"tll":"5s"}""", "wrong at $.tll")]
+    [InlineData("""{"tll":"5s"}""", "error is at $.tll")]
     [InlineData("""{"ttl":"5s","ttl":"6s"}""", "The body must be a JSON object")]
     [InlineData("""[1]""", "The body must be a JSON object")]
     [InlineData("""{"ttl":"5s" """, "The body is no valid JSON at line 1, character 13: it ends too early.")]
@@ -97,7 +97,7 @@ public sealed class BadInputTests(RedisServerFixture redis)
         var answer = await service.Http.PostAsync($"/v1/locks/{path}");
 
         answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer["detail"].ShouldContain("The path does not end with a valid lock's name");
+        answer["detail"].ShouldContain("The path does not end with a valid lock name");
     }
 
     [Theory]

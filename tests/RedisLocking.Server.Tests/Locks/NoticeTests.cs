@@ -10,10 +10,10 @@ public sealed class NoticeTests
     private const string Header = "RedisLocking-Notice";
 
     [Theory]
-    [InlineData("import-a%0A", "blanks or line breaks at its ends")]
-    [InlineData("%20import-a", "blanks or line breaks at its ends")]
-    [InlineData("import%E2%80%8B-a", "characters without a width")]
-    [InlineData("cafe%CC%81", "accents that are separate characters")]
+    [InlineData("import-a%0A", "leading or trailing white space")]
+    [InlineData("%20import-a", "leading or trailing white space")]
+    [InlineData("import%E2%80%8B-a", "zero-width characters")]
+    [InlineData("cafe%CC%81", "combining accents")]
     public async Task A_name_with_something_that_nobody_sees_is_pointed_out(string path, string expected)
     {
         await using var service = await TestService.StartAsync();
@@ -57,7 +57,7 @@ public sealed class NoticeTests
     [InlineData("POST", "/v1/locks/a?ttl=5m&permits=3", "'ttl'")]
     [InlineData("POST", "/v1/sequences/a?minimum=1&max=19", "'max'")]
     [InlineData("GET", "/v1/locks?prefix=a&sise=5", "'sise'")]
-    [InlineData("GET", "/v1/locks?%0D%0AX:1", "of another name")]
+    [InlineData("GET", "/v1/locks?%0D%0AX:1", "with an unusual name")]
     [InlineData("GET", "/v1/locks?prefix=a&SIZE=5", null)]
     [InlineData("GET", "/?a=b", null)]
     public async Task A_query_parameter_without_an_effect_is_pointed_out(string method, string path, string? expected)

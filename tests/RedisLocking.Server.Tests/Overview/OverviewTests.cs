@@ -83,7 +83,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
     }
 
     [Theory]
-    [InlineData("?sort=color", "sort must be \"waiters\", \"name\", \"holder\" or \"age\", or one of them after a minus.")]
+    [InlineData("?sort=color", "sort must be \"waiters\", \"name\", \"holder\" or \"age\", optionally with a leading minus sign.")]
     [InlineData("?size=0", "size must be from 1 to 1000; it is 0.")]
     public async Task A_wrong_query_is_told_what_is_allowed(string query, string detail)
     {

@@ -111,7 +111,7 @@ public sealed class FullRedisTests
     }
 
     [Theory]
-    [InlineData("+info", "75%", "shows no maxmemory")]
+    [InlineData("+info", "75%", "reports no maxmemory")]
     [InlineData("-info", "1mb", "Allow its user +info")]
     public async Task A_limit_without_effect_is_reported_and_refuses_nothing(string permission, string limit, string expected)
     {

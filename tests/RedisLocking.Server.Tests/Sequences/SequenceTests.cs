@@ -86,9 +86,9 @@ public sealed class SequenceTests(RedisServerFixture redis)
 
     [Theory]
     [InlineData("POST", "", """{"count":0}""", "count must be 1 or more")]
-    [InlineData("POST", "", """{"count":1.5}""", "wrong at $.count")]
-    [InlineData("POST", "", """{"many":2}""", "wrong at $.many")]
-    [InlineData("POST", "?maximum=5&cycle=true", """{"count":6}""", "not more than it has")]
+    [InlineData("POST", "", """{"count":1.5}""", "error is at $.count")]
+    [InlineData("POST", "", """{"many":2}""", "error is at $.many")]
+    [InlineData("POST", "?maximum=5&cycle=true", """{"count":6}""", "must not exceed the size of the range")]
     [InlineData("POST", "?minimum=-1", null, "minimum must be 0 or more")]
     [InlineData("POST", "?minimum=5&maximum=4", null, "maximum from minimum")]
     [InlineData("POST", "?maximum=9007199254740992", null, "9007199254740991")]
@@ -98,10 +98,10 @@ public sealed class SequenceTests(RedisServerFixture redis)
     [InlineData("PUT", "", "{}", "The body must be a JSON object with next")]
     [InlineData("PUT", "", """{"next":0}""", "has the range 1 to 9007199254740991")]
     [InlineData("PUT", "?maximum=5", """{"next":6}""", "has the range 1 to 5")]
-    [InlineData("PATCH", "", """{"add":"1"}""", "wrong at $.add")]
-    [InlineData("PUT", "", """{"next":1,"range":{}}""", "The body must be a JSON object with next, a whole number, or range")]
+    [InlineData("PATCH", "", """{"add":"1"}""", "error is at $.add")]
+    [InlineData("PUT", "", """{"next":1,"range":{}}""", "The body must be a JSON object with next, an integer, or range")]
     [InlineData("PUT", "", """{"range":{"minimum":3,"maximum":2}}""", "maximum from minimum")]
-    [InlineData("PATCH", "", """{"add":1,"return":{"first":1}}""", "The body must be a JSON object with add, a whole number, or return")]
+    [InlineData("PATCH", "", """{"add":1,"return":{"first":1}}""", "The body must be a JSON object with add, an integer, or return")]
     [InlineData("PATCH", "", """{"return":{"first":1,"count":0}}""", "return.count must be 1 or more")]
     [InlineData("PATCH", "", """{"return":{"first":-3,"count":4}}""", "return.first must be 0 or more")]
     [InlineData("PATCH", "", "null", "The body must be a JSON object with add")]
@@ -121,7 +121,7 @@ public sealed class SequenceTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
 
-        (await service.Http.GetAsync("/v1/sequences/"))["detail"].ShouldContain("The path does not end with a valid sequence's name");
+        (await service.Http.GetAsync("/v1/sequences/"))["detail"].ShouldContain("The path does not end with a valid sequence name");
         (await service.Http.PostAsync($"/v1/sequences/{new string('a', 1025)}"))["detail"].ShouldContain("1,024");
     }
 }

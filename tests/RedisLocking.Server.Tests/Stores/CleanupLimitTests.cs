@@ -45,7 +45,7 @@ public sealed class CleanupLimitTests : IDisposable
 
         _cleanups.RetryForLease(new LeaseHandle("first"), "The release", Ttl, () => Task.CompletedTask);
 
-        _log.Count("The removal is given up").ShouldBe(1);
-        _log.Count("The release is given up").ShouldBe(0);
+        _log.Count("The removal was abandoned").ShouldBe(1);
+        _log.Count("The release was abandoned").ShouldBe(0);
     }
 }

@@ -55,6 +55,6 @@ public sealed class PermissionTests
         var answer = await service.Http.GetAsync(route);
 
         answer.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        answer["title"].ShouldBe("Redis refuses a command");
+        answer["title"].ShouldBe("Redis rejected a command");
     }
 }

@@ -78,7 +78,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
 
         _locks.Lose("document:42");
 
-        Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("the test took it away");
+        Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("the test revoked it");
         (await detached.CheckAsync()).ShouldBeNull();
         Kinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Attached, LockEventKind.Lost]);
         _locks.Held.ShouldBeEmpty();

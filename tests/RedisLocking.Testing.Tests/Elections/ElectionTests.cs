@@ -69,7 +69,7 @@ public sealed class ElectionTests : IDisposable
         _locks.Lose("billing");
 
         first.Lost.IsCancellationRequested.ShouldBeTrue();
-        (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithPatience())).Message.ShouldContain("the test took it away");
+        (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithPatience())).Message.ShouldContain("the test revoked it");
         await using var successor = await second.WithPatience();
         (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("second");
         (await candidate.TryCampaignAsync("again", NoWait).WithPatience()).ShouldBeNull();

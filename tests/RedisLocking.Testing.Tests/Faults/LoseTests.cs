@@ -22,7 +22,7 @@ public sealed class LoseTests : IAsyncDisposable
         _locks.Lose("order:42");
 
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldBe("The lease of lock 'order:42' is lost: the test took it away. Somebody else may hold it now.");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldBe("The lease on lock 'order:42' is lost: the test revoked it. Another caller might hold the lock.");
         await lost.CancelledAsync(); // For several locks, a token that was read before is cancelled by a callback.
         (await lease.ReleaseAsync()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();

@@ -38,7 +38,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
         forced.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(lease.LeaseId);
         forced.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
         await lease.Lost.CancelledAsync();
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("an administrator took the lock away");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("an administrator force-released the lock");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await Server.UntilNothingIsLeftAsync();
     }

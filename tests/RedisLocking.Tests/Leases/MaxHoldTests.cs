@@ -18,7 +18,7 @@ public sealed class MaxHoldTests(RedisServerFixture redis)
         await lease.UntilLostAsync(TimeSpan.FromSeconds(20));
 
         TimeProvider.System.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromSeconds(5.5));
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("longest allowed time");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("maximum allowed time");
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.KeysAsync(_prefix)) is [_], "the key has expired");
     }
 

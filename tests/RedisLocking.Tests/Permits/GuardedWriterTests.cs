@@ -42,7 +42,7 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     {
         await using var locks = Open();
         await using var reader = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Should.ThrowAsync<ArgumentException>(() => BeginAsync(reader))).Message.ShouldContain("several callers can hold at once");
+        (await Should.ThrowAsync<ArgumentException>(() => BeginAsync(reader))).Message.ShouldContain("multiple callers can hold concurrently");
 
         await using var writer = await ((IReadWriteLease)reader).TryUpgradeAsync(TimeSpan.Zero).WithPatience();
 

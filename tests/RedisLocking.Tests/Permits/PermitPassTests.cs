@@ -180,7 +180,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         Time.Advance(TimeSpan.FromSeconds(18));
         lease.ThrowIfLost();
         Time.Advance(TimeSpan.FromSeconds(2));
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("longest allowed time");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("maximum allowed time");
     }
 
     [Fact]

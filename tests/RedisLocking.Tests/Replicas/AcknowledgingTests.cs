@@ -175,7 +175,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         await using var locks = Open(another.ConnectionString, patience: TimeSpan.FromMilliseconds(50));
 
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithPatience()))
-            .Message.ShouldContain("does not know the lease");
+            .Message.ShouldContain("does not have the lease");
 
         await _servers.UntilNoLockIsLeftAsync();
     }

@@ -140,7 +140,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await using var lease = await limited.WithPatience();
         here.HandOffs("local").ShouldBe(0);
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("longest allowed time");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("maximum allowed time");
     }
 
     [Fact]

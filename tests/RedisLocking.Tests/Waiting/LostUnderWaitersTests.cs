@@ -61,7 +61,7 @@ public sealed class LostUnderWaitersTests(RedisServerFixture redis)
 
         await using var lease = await here.Locks.Mutex("order:42", options).AcquireAsync(Long).WithPatience();
 
-        Should.Throw<LockLostException>(hung.ThrowIfLost).Message.ShouldContain("longest allowed time");
+        Should.Throw<LockLostException>(hung.ThrowIfLost).Message.ShouldContain("maximum allowed time");
         lease.FencingToken.ShouldBeGreaterThan(hung.FencingToken);
     }
 

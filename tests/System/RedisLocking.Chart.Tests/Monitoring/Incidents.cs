@@ -47,7 +47,7 @@ internal static class Incidents
 
         foreach (var reason in new[] { "forced", "refused", "expired" })
             (await locks.UntilFiringAsync("LeasesLost", reason)).ShouldStartWith($"Leases were lost ({reason}).");
-        await locks.UntilLoggedAsync("of lock 'abandoned' has ended without a release");
+        await locks.UntilLoggedAsync("of lock 'abandoned' was lost without being released");
         await locks.Prometheus.UntilAsync($"sum(redislocking_leases_lost_total{{job='{locks.Job}'}}) == 3");
         await locks.Prometheus.UntilAsync($"max(sum by (instance) (redislocking_leases_held{{job='{locks.Job}'}})) == 20");
     }
@@ -56,7 +56,7 @@ internal static class Incidents
     {
         await TakeAsync(locks, "a", "10m");
         await locks.SendAsync(HttpMethod.Delete, "/v1/locks/a");
-        await locks.UntilLoggedAsync("has ended without a release");
+        await locks.UntilLoggedAsync("was lost without being released");
 
         locks.Scrape();
 

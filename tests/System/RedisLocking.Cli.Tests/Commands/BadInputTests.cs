@@ -13,29 +13,29 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "must not be empty", "run", "--key", "", "--", "true")]
     [InlineData(64, "--wait takes a number and a unit, such as 250ms, 30s, 5m or 24h; '10' is not a duration", "run", "--key", "k", "--wait", "10", "--", "true")]
     [InlineData(64, "--ttl is 100ms to 24h; '25h' is not", "run", "--key", "k", "--ttl", "25h", "--", "true")]
-    [InlineData(64, "--grace is at most half of the TTL, 15s of 30s; '16s' is more", "run", "--key", "k", "--grace", "16s", "--", "true")]
-    [InlineData(64, "--permits is 1 to 1,000,000; 0 is not", "run", "--key", "k", "--permits", "0", "--", "true")]
+    [InlineData(64, "--grace must be at most half of the TTL, 15s of 30s, but is '16s'", "run", "--key", "k", "--grace", "16s", "--", "true")]
+    [InlineData(64, "--permits must be from 1 to 1,000,000, but is 0", "run", "--key", "k", "--permits", "0", "--", "true")]
     [InlineData(64, "--mode and --permits cannot be used together", "run", "--key", "k", "--permits", "2", "--mode", "read", "--", "true")]
-    [InlineData(64, "--mode is read or write; 'append' is neither", "run", "--key", "k", "--mode", "append", "--", "true")]
-    [InlineData(64, "Owner must not hold control characters", "run", "--key", "k", "--owner", "a\nb", "--", "true")]
+    [InlineData(64, "--mode must be read or write, but is 'append'", "run", "--key", "k", "--mode", "append", "--", "true")]
+    [InlineData(64, "Owner must not contain control characters", "run", "--key", "k", "--owner", "a\nb", "--", "true")]
     [InlineData(64, "'0 2 * *' has 4 fields", "run", "--key", "k", "--cron", "0 2 * *", "--", "true")]
     [InlineData(64, "The time zone 'Berlin' is unknown", "run", "--key", "k", "--cron", "* * * * *", "--time-zone", "Berlin", "--", "true")]
-    [InlineData(64, "--attempts is 1 or more; 0 is not", "run", "--key", "k", "--cron", "* * * * *", "--attempts", "0", "--", "true")]
-    [InlineData(64, "--time-zone and --attempts need --cron", "run", "--key", "k", "--attempts", "2", "--", "true")]
+    [InlineData(64, "--attempts must be 1 or more, but is 0", "run", "--key", "k", "--cron", "* * * * *", "--attempts", "0", "--", "true")]
+    [InlineData(64, "--time-zone and --attempts require --cron", "run", "--key", "k", "--attempts", "2", "--", "true")]
     [InlineData(64, "--cron cannot be used with --mode", "run", "--key", "k", "--cron", "* * * * *", "--permits", "2", "--", "true")]
     [InlineData(64, "--cron cannot be used with --min-hold", "run", "--key", "k", "--cron", "* * * * *", "--min-hold", "1m", "--", "true")]
-    [InlineData(64, "--min-hold is at most 24h; '25h' is more", "acquire", "--key", "k", "--min-hold", "25h")]
+    [InlineData(64, "--min-hold must be at most 24h, but is '25h'", "acquire", "--key", "k", "--min-hold", "25h")]
     [InlineData(64, "elect needs a command after --", "elect", "--name", "k")]
     [InlineData(64, "'--name' is required", "elect", "--", "true")]
-    [InlineData(64, "--grace is at most half of the TTL, 5s of 10s; '6s' is more", "elect", "--name", "k", "--ttl", "10s", "--grace", "6s", "--", "true")]
+    [InlineData(64, "--grace must be at most half of the TTL, 5s of 10s, but is '6s'", "elect", "--name", "k", "--ttl", "10s", "--grace", "6s", "--", "true")]
     [InlineData(64, "There is no option '--wait'", "elect", "--name", "k", "--wait", "1m", "--", "true")]
     [InlineData(64, "'ls' is not an option. Write the command after --", "elect", "--name", "k", "ls", "-l")]
-    [InlineData(127, "there is no command 'no-such-command' in PATH", "run", "--key", "k", "--", "no-such-command")]
-    [InlineData(127, "there is no command './no-such-command'", "run", "--key", "k", "--", "./no-such-command")]
+    [InlineData(127, "command 'no-such-command' was not found in PATH", "run", "--key", "k", "--", "no-such-command")]
+    [InlineData(127, "command './no-such-command' was not found", "run", "--key", "k", "--", "./no-such-command")]
     [InlineData(126, "'/etc/passwd' is not executable", "run", "--key", "k", "--", "/etc/passwd")]
     [InlineData(126, "'/tmp' is not executable", "run", "--key", "k", "--", "/tmp")]
     [InlineData(64, "a lease handle", "release", "no handle!")]
-    [InlineData(64, "the handle of a lease is missing", "renew")]
+    [InlineData(64, "the lease handle is missing", "renew")]
     [InlineData(64, "--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; '5m' is not", "list", "--timeout", "5m")]
     [InlineData(64, "--redis and --server cannot be used together", "list", "--redis", "a", "--server", "http://b")]
     [InlineData(64, "--server (or REDISLOCK_SERVER) is an address", "list", "--server", "locks.example.org")]
@@ -45,9 +45,9 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: the file 'no-such-file' does not exist", "list", "--password-file", "no-such-file")]
     [InlineData(64, "doctor is for a Redis server", "doctor", "--server", "http://127.0.0.1:1")]
     [InlineData(64, "--store-prefix has 1 to 103 characters", "doctor", "--store-prefix", "{a}")]
-    [InlineData(64, "--interval is 50ms or more", "watch", "--interval", "1ms")]
-    [InlineData(64, "--for is at most 10m", "bench", "--for", "1h")]
-    [InlineData(64, "completions are for bash and zsh, not for 'fish'", "completions", "fish")]
+    [InlineData(64, "--interval must be 50ms or more", "watch", "--interval", "1ms")]
+    [InlineData(64, "--for must be at most 10m", "bench", "--for", "1h")]
+    [InlineData(64, "completions supports bash and zsh, but not 'fish'", "completions", "fish")]
     [InlineData(64, "There is no option '--nonsense'", "list", "--nonsense")]
     [InlineData(64, "There is no option '--wiat'", "run", "--key", "k", "--wiat", "1m", "--", "true")]
     [InlineData(64, "'ls' is not an option. Write the command after --", "run", "--key", "k", "ls", "-l")]
@@ -69,7 +69,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
         var ended = await Redislock.RunAsync(redis.Server, "elect", "--name", "k", "--value", new string('x', IElection.MaxValueBytes + 1), "--", "true");
 
         ended.ExitCode.ShouldBe(64);
-        ended.Error.ShouldBe("redislock: A leader's value has at most 65,536 bytes of UTF-8; this one has 65537.\n");
+        ended.Error.ShouldBe("redislock: A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.\n");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     {
         var ended = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "k", "--", "no-such-command");
 
-        ended.Error.ShouldBe("""{"error":"not-found","message":"there is no command 'no-such-command' in PATH.","exitCode":127}""" + "\n");
+        ended.Error.ShouldBe("""{"error":"not-found","message":"command 'no-such-command' was not found in PATH.","exitCode":127}""" + "\n");
     }
 
     [Fact]

@@ -15,12 +15,12 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
 
         var renewed = await Redislock.RunAsync(redis.Server, "renew", handle);
         renewed.ExitCode.ShouldBe(0);
-        renewed.Output.ShouldBe("script: renewed, ends in 10 min\n");
+        renewed.Output.ShouldBe("script: renewed, expires in 10 min\n");
         (await Redislock.RunAsync(redis.Server, "release", handle)).ExitCode.ShouldBe(0);
 
         var again = await Redislock.RunAsync(redis.Server, "release", handle);
         again.ExitCode.ShouldBe(76);
-        again.Error.ShouldStartWith("redislock: the lease had ended before");
+        again.Error.ShouldStartWith("redislock: the lease had already expired");
         (await Redislock.RunAsync(redis.Server, "renew", handle)).ExitCode.ShouldBe(76);
     }
 

@@ -96,11 +96,11 @@ public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<Redis
         var broken = await Redislock.RunAsync(redis.Server, "break", "broken", "--yes");
 
         broken.ExitCode.ShouldBe(0);
-        broken.Output.ShouldStartWith("broken: taken from slow job; a resource that has seen the token ");
+        broken.Output.ShouldStartWith("broken: force-released from slow job; a resource that has seen the token ");
         (await run.EndAsync()).ExitCode.ShouldBe(76);
         var again = await Redislock.RunAsync(redis.Server, "break", "broken", "--yes");
         again.ExitCode.ShouldBe(1);
-        again.Error.ShouldBe("redislock: nobody holds lock 'broken'.\n");
+        again.Error.ShouldBe("redislock: lock 'broken' is not held.\n");
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
     [Theory]
     [InlineData("persistence", "doctor")]
-    [InlineData("hand-off", "bench", "--for", "200ms")]
+    [InlineData("handoff", "bench", "--for", "200ms")]
     public async Task A_result_follows_the_spinner(string result, params string[] arguments) => (await TypeAsync("", arguments)).ShouldContain(result);
 
     [Theory]
@@ -66,7 +66,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
         var shown = await TypeAsync(answer, "break", $"'ask {held}'");
 
-        shown.ShouldContain("is held by job 7. Take it away? [y/N]");
+        shown.ShouldContain("is held by job 7. Force-release it? [y/N]");
         (await redis.Server.CliAsync("EXISTS", $"locks:{{ask {held}}}")).Number.ShouldBe(held);
     }
 

@@ -79,7 +79,7 @@ public sealed partial class AdviceTests
             await FollowAsync(advice[1], redis.Sentinels);
             var diagnosis = await Examined.RunAsync(redis.SentinelConnectionString + Login);
             diagnosis.Check("servers").Status.ShouldBe(Status.Ok);
-            diagnosis.Check("sentinels").Summary.ShouldStartWith("A failover begins after");
+            diagnosis.Check("sentinels").Summary.ShouldStartWith("A failover starts after");
         }
 
         await redis.Sentinels[0].CliAsync("ACL", "SETUSER", "app", "-sentinel");

@@ -120,8 +120,8 @@ public sealed class OneServerTests
         await redis.KillAsync();
 
         (await Should.ThrowAsync<FailedException>(running)).ExitCode.ShouldBe(69);
-        examination.Cleaned!.Summary.ShouldStartWith("Keys of this run may remain");
-        examination.Cleaned.Advice!.ShouldMatch("begin with locks:wake:doctor-[0-9a-f]{8}: or store:revision:doctor-");
+        examination.Cleaned!.Summary.ShouldStartWith("Keys of this run might remain");
+        examination.Cleaned.Advice!.ShouldMatch("start with locks:wake:doctor-[0-9a-f]{8}: or store:revision:doctor-");
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class OneServerTests
         var diagnosis = await Examined.RunAsync($"{one.Endpoint},{other.Endpoint}");
 
         diagnosis.Check("servers").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("servers").Summary.ShouldContain("several primaries");
+        diagnosis.Check("servers").Summary.ShouldContain("multiple primaries");
         await Examined.ShouldBeEmptyAsync(one, other);
     }
 }

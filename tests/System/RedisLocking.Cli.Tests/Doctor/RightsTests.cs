@@ -88,7 +88,7 @@ public sealed class RightsTests
         var rights = (await Examined.RunAsync($"{redis.Endpoint},user=app,password=wrong")).Check("rights");
 
         rights.Status.ShouldBe(Status.Failed);
-        rights.Summary.ShouldStartWith("The login as 'app' was refused");
+        rights.Summary.ShouldStartWith("Authentication as 'app' failed");
     }
 
     private static async Task<(Diagnosis Diagnosis, List<(string Name, long Ttl)> Left)> ExamineAsync(IEnumerable<string> rules, TimeSpan? timeout = null)

@@ -21,7 +21,7 @@ public sealed class SeveralServersTests
         diagnosis.Nodes.Select(node => node.Role).ShouldBe(["primary", "replica", "replica"]);
         diagnosis.ShouldHaveOnly(("eviction", Status.Warning), ("persistence", Status.Warning), ("replicas", Status.Warning));
         diagnosis.Check("eviction").Summary.ShouldStartWith($"On {replica.Endpoint}: The policy is allkeys-lru.");
-        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover begins after 15s.");
+        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover starts after 15s.");
         diagnosis.Check("replicas").Advice!.ShouldContain("min-replicas-to-write");
         diagnosis.Check("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
         await Examined.ShouldBeEmptyAsync(redis.Primary);
@@ -45,7 +45,7 @@ public sealed class SeveralServersTests
         var check = (await Examined.RunAsync($"{redis.SentinelConnectionString},user=app,password=secret")).Check("sentinels");
 
         check.Status.ShouldBe(Status.Warning);
-        check.Summary.ShouldContain($"The Sentinel gets no answer from {replica.Endpoint}, but this machine does.");
+        check.Summary.ShouldContain($"The Sentinel gets no response from {replica.Endpoint}, but this machine does.");
     }
 
     [Fact]

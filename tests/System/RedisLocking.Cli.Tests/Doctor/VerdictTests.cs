@@ -57,7 +57,7 @@ public sealed class VerdictTests
 
     [Theory]
     [InlineData(0, 10, 1, "All servers are within 11 ms of this machine.")]
-    [InlineData(400, -400, 1, "The clock of a:1 is 800 ms ahead of that of b:1.")]
+    [InlineData(400, -400, 1, "The clock of a:1 is 800 ms ahead of the clock of b:1.")]
     [InlineData(400, -400, 200, "All servers are within 600 ms of this machine.")]
     [InlineData(-5000, -4900, 1, "The clock of a:1 is 5 s behind this machine's.")]
     [InlineData(0, null, 1, "b:1 refuses TIME.")]

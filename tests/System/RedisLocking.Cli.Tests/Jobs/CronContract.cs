@@ -56,7 +56,7 @@ public abstract class CronContract
         var givenUp = await RunAsync("echo ran", "--attempts", "1");
 
         (givenUp.ExitCode, givenUp.Output).ShouldBe((79, ""));
-        givenUp.Error.ShouldContain("is given up");
+        givenUp.Error.ShouldContain("has no attempts left");
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class CronFaultTests
 
     [Theory]
     [InlineData(false, "Check the clocks and the time zone.")]
-    [InlineData(true, "--cron needs a lock service that has jobs")]
+    [InlineData(true, "--cron needs a lock service that supports jobs")]
     public async Task A_wrong_date_or_an_old_service_is_refused_before_the_lock_is_taken(bool isOld, string said)
     {
         await using var service = new ScriptedService(_ => isOld ? new Answer(404) : Status(_due.AddDays(-1)));

@@ -74,8 +74,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         leader.Signal(Redislock.Int);
         var ended = await leader.EndAsync();
         ended.ExitCode.ShouldBe(130);
-        ended.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. The command is told to end.");
-        ended.Error.ShouldContain("the leadership of election 'lost' was lost, and the command was killed because it did not end in time (137). redislock is a candidate again.");
+        ended.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
+        ended.Error.ShouldContain("the leadership of election 'lost' was lost, and the command was killed because it did not exit in time (137). redislock is a candidate again.");
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         var ended = await leader.EndAsync();
         ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("the leadership of election 'once' was lost, and the command ended (143).");
+        ended.Error.ShouldContain("the leadership of election 'once' was lost, and the command exited (143).");
         ended.Error.ShouldNotContain("candidate");
     }
 
@@ -160,7 +160,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await using var candidate = Redislock.StartWith(new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. UntilALine]);
         await using var once = Redislock.StartWith(new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--once", "--name", "late", .. UntilALine]);
         (await once.EndAsync()).ExitCode.ShouldBe(69);
-        await candidate.SaysAsync("redislock tries again.");
+        await candidate.SaysAsync("Retrying.");
 
         await late.RestartAsync();
 
@@ -168,7 +168,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await candidate.WriteAsync("end\n");
         var ended = await candidate.EndAsync();
         ended.ExitCode.ShouldBe(4);
-        ended.Error.Split('\n').Count(line => line.Contains("redislock tries again.", StringComparison.Ordinal)).ShouldBe(1);
+        ended.Error.Split('\n').Count(line => line.Contains("Retrying.", StringComparison.Ordinal)).ShouldBe(1);
     }
 
     [Fact]

@@ -26,8 +26,8 @@ public sealed class LossTests
         since.Elapsed.ShouldBeLessThan(Ttl);
         var ended = await run.EndAsync();
         ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("The command is told to end.");
-        ended.Error.ShouldContain("ended (143)");
+        ended.Error.ShouldContain("Stopping the command.");
+        ended.Error.ShouldContain("exited (143)");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class LossTests
         since.Elapsed.ShouldBeLessThan(Ttl);
         var ended = await run.EndAsync();
         ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("killed because it did not end in time (137)");
+        ended.Error.ShouldContain("killed because it did not exit in time (137)");
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class LossTests
 
         var ended = await run.EndAsync();
         ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("ended before the command did, which ended with 0");
+        ended.Error.ShouldContain("was lost before the command exited with 0");
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
 
         second.ExitCode.ShouldBe(75);
         second.Output.ShouldBeEmpty();
-        second.Error.ShouldBe("redislock: lock 'busy' is held by somebody else.\n");
+        second.Error.ShouldBe("redislock: lock 'busy' is held by another caller.\n");
         await holder.WriteAsync("end\n");
         (await holder.EndAsync()).ExitCode.ShouldBe(0);
     }

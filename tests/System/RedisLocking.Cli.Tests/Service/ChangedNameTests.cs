@@ -47,7 +47,7 @@ public sealed class ChangedNameTests
 
         var failure = await Should.ThrowAsync<FailedException>(() => RunAsync(service, command, "Job"));
 
-        failure.Message.ShouldContain("got the name 'job' in place of 'Job'");
+        failure.Message.ShouldContain("received the name 'job' instead of 'Job'");
         service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
     }
 
@@ -57,7 +57,7 @@ public sealed class ChangedNameTests
         await using var service = new ScriptedService(
             request => new Answer(200, request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) ? """{"name":"/"}""" : """{"locks":[]}"""));
 
-        (await Should.ThrowAsync<FailedException>(() => RunAsync(service, "status", "/"))).Message.ShouldContain("got the name '' in place of '/'");
+        (await Should.ThrowAsync<FailedException>(() => RunAsync(service, "status", "/"))).Message.ShouldContain("received the name '' instead of '/'");
     }
 
     [Fact]

@@ -35,8 +35,8 @@ public sealed class RepetitionTests
     }
 
     [Theory]
-    [InlineData(503, "unavailable", "answered 503: Try again.")]
-    [InlineData(507, "store-full", "has a Redis that is full: Try again.")]
+    [InlineData(503, "unavailable", "returned 503: Try again.")]
+    [InlineData(507, "store-full", "reports that Redis is out of memory: Try again.")]
     public async Task An_outage_that_outlasts_the_wait_is_no_conflict(int status, string code, string said)
     {
         await using var service = new ScriptedService(_ => Problem(status, code));
@@ -53,7 +53,7 @@ public sealed class RepetitionTests
 
         (await AcquireAsync(service, Forever, timeout: 2)).ShouldNotBeNull();
 
-        _notes.ShouldHaveSingleItem().ShouldEndWith("answered 503: Try again. redislock tries again.");
+        _notes.ShouldHaveSingleItem().ShouldEndWith("returned 503: Try again. Retrying.");
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class ServiceTests : IAsyncLifetime
 
         var refused = await _service.RunAsync("run", "--key", "a/b ü?", "--", "true");
         refused.ExitCode.ShouldBe(75);
-        refused.Error.ShouldBe("redislock: lock 'a/b ü?' is held by somebody else.\n");
+        refused.Error.ShouldBe("redislock: lock 'a/b ü?' is held by another caller.\n");
         await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.Command("waiter", "0")]);
         await Eventually.BecomesTrueAsync(async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal), "it waits", TimeSpan.FromMinutes(1));
         journal.Lines.ShouldBeEmpty();
@@ -99,7 +99,7 @@ public sealed class ServiceTests : IAsyncLifetime
         await using var run = _service.Start("run", "--key", "broken", "--ttl", "3s", "--owner", "slow", "--", "sh", "-c", "echo held; exec sleep 300");
         await run.NextLineAsync();
 
-        (await _service.RunAsync("break", "broken", "--yes")).Output.ShouldStartWith("broken: taken from slow;");
+        (await _service.RunAsync("break", "broken", "--yes")).Output.ShouldStartWith("broken: force-released from slow;");
 
         (await run.EndAsync()).ExitCode.ShouldBe(76);
         (await _service.RunAsync("break", "broken", "--yes")).ExitCode.ShouldBe(1);
