@@ -40,6 +40,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     public FencingToken FencingToken { get; }
 
+    /// <summary>Gets whether a fault caused the loss, rather than MaxHold, a forced release or a shutdown. Valid only after a loss.</summary>
+    public virtual bool IsLossUnintended => false;
+
     /// <summary>Gets the access that the lease provides.</summary>
     public abstract LockAccess Access { get; }
 

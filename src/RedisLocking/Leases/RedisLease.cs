@@ -117,6 +117,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     public override FlowRules Rules => Host.Rules;
 
+    public override bool IsLossUnintended => _hold.Loss == LossCause.Expired || _hold.Loss == LossCause.Refused;
+
     public override void RestartMinHold() => _minHoldDelay = MinHold is null ? TimeSpan.Zero : Host.Clock.Now - GrantedAt;
 
     /// <summary>Marks the lease as lost because its lock entry was lost.</summary>
