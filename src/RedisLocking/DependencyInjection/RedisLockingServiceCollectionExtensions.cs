@@ -154,7 +154,7 @@ public static class RedisLockingServiceCollectionExtensions
         IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
-        var time = services.GetService<TimeProvider>();
+        var time = ProviderClock.Select(services, key);
         var loggers = services.GetService<ILoggerFactory>();
         var meters = services.GetService<IMeterFactory>();
         if (options.Quorum.Count > 0)
