@@ -23,7 +23,9 @@ public sealed class DistributedSynchronizationProvider : IDistributedLockProvide
     /// <summary>Creates the provider. It needs no disposal: <paramref name="locks"/> remains the caller's.</summary>
     /// <param name="locks">The provider of the locks.</param>
     /// <param name="options">The options of all leases. <see cref="LeaseOptions.Ttl"/> is the <c>Expiry</c> of DistributedLock, and is shortened to the provider's longest TTL. Null uses the provider's options.</param>
-    /// <param name="timeProvider">The clock for the timeouts of upgradeable readers, which acquire two locks. Null uses the system clock.</param>
+    /// <param name="timeProvider">
+    /// The clock for the timeouts of upgradeable readers and for the expiry of handles that are never disposed, or null to use the system clock.
+    /// </param>
     public DistributedSynchronizationProvider(ILockProvider locks, LeaseOptions? options = null, TimeProvider? timeProvider = null)
     {
         ArgumentNullException.ThrowIfNull(locks);
@@ -35,7 +37,7 @@ public sealed class DistributedSynchronizationProvider : IDistributedLockProvide
 
     /// <summary>A lock with one holder at a time: <see cref="ILockProvider.Mutex"/>.</summary>
     /// <param name="name">Any text. If it is no valid <see cref="LockName"/>, the lock is named by its beginning and its hash.</param>
-    public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(NameOf(name), _options));
+    public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(NameOf(name), _options), _time);
 
     /// <summary>Readers and writers: <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
     /// <inheritdoc cref="CreateLock"/>
@@ -54,7 +56,7 @@ public sealed class DistributedSynchronizationProvider : IDistributedLockProvide
         var lockName = NameOf(name);
         if (maxCount < 1)
             throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, $"The {nameof(maxCount)} of semaphore '{lockName}' must be 1 or more.");
-        return new SemaphoreAdapter(_locks.Semaphore(lockName, Math.Min(maxCount, ILockProvider.MaxPermits), _options), maxCount);
+        return new SemaphoreAdapter(_locks.Semaphore(lockName, Math.Min(maxCount, ILockProvider.MaxPermits), _options), maxCount, _time);
     }
 
     internal bool IsOn(ILockProvider locks) => _locks == locks;

@@ -1,20 +1,24 @@
 using System.Diagnostics.CodeAnalysis;
 using Medallion.Threading;
+using RedisLocking.Core.Migration;
 using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Handles;
 
-/// <summary>The common part of all handles. They release their leases once, however they end.</summary>
-internal abstract class SynchronizationHandle : IDistributedSynchronizationHandle
+/// <summary>Provides the base class for handles, and ensures that their leases are released only once.</summary>
+internal abstract class SynchronizationHandle(TimeProvider time) : IDistributedSynchronizationHandle
 {
     private int _isEnded;
 
-    /// <summary>DistributedLock promises that a handle which is collected without being disposed frees its lock.</summary>
-    [SuppressMessage("Design", "MA0055", Justification = "Only the garbage collector knows that the application has lost the handle.")]
+    /// <summary>
+    /// Lets the lock expire after one more TTL, as DistributedLock.Redis does if a handle is collected without being disposed. An immediate
+    /// release would be unsafe, because the work that the lock protects might still be running.
+    /// </summary>
+    [SuppressMessage("Design", "MA0055", Justification = "Only the garbage collector can detect that the application has dropped the handle.")]
     ~SynchronizationHandle()
     {
         if (TryEnd())
-            _ = ReleaseAsync().AsTask();
+            _ = ReleaseAfterTtlAsync();
     }
 
     public CancellationToken HandleLostToken
@@ -27,6 +31,9 @@ internal abstract class SynchronizationHandle : IDistributedSynchronizationHandl
     }
 
     protected bool IsEnded => Volatile.Read(ref _isEnded) != 0;
+
+    /// <summary>Gets the current lease on the lock that the caller requested.</summary>
+    protected abstract ILockLease Lease { get; }
 
     protected abstract CancellationToken Lost { get; }
 
@@ -43,8 +50,21 @@ internal abstract class SynchronizationHandle : IDistributedSynchronizationHandl
         return TryEnd() ? ReleaseAsync() : ValueTask.CompletedTask;
     }
 
-    /// <summary>Releases the leases. Called once, possibly by the finalizer, so it neither throws nor blocks.</summary>
+    /// <summary>Releases the leases. Called only once, and doesn't throw.</summary>
     protected abstract ValueTask ReleaseAsync();
 
     private bool TryEnd() => Interlocked.Exchange(ref _isEnded, 1) == 0;
+
+    // A delayed release has the same effect as an expiry, and also works for in-memory locks, which never expire.
+    private async Task ReleaseAfterTtlAsync()
+    {
+        var lease = Lease;
+        var ttl = lease.Ttl ?? LeaseOptions.DefaultTtl;
+
+        // A logger can block or throw, which must affect neither the finalizer thread nor the release.
+        _ = Task.Run(() => lease.FindProviderLease()?.Rules.Logger.HandleNotDisposed(lease.Name, ttl));
+
+        await Task.Delay(ttl, time).ConfigureAwait(false);
+        await ReleaseAsync().ConfigureAwait(false);
+    }
 }

@@ -15,13 +15,17 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 
     /// <param name="upgradeable">Excludes other upgradeable readers.</param>
     /// <param name="reader">The lease of the reader, which an upgrade replaces.</param>
-    public UpgradeableHandle(ILockLease upgradeable, IReadWriteLease reader)
+    /// <param name="time">The clock that measures the TTL if the handle is never disposed.</param>
+    public UpgradeableHandle(ILockLease upgradeable, IReadWriteLease reader, TimeProvider time)
+        : base(time)
     {
         _upgradeable = upgradeable;
         _current = _reader = reader;
         PassOnLoss(upgradeable);
         PassOnLoss(reader);
     }
+
+    protected override ILockLease Lease => _current;
 
     // An upgrade is a new lease with a new token, but callers keep the token that they read before.
     protected override CancellationToken Lost => _lost.Token;

@@ -11,22 +11,25 @@ internal static class Acquisition
 
     /// <summary>Returns null if another caller holds the lock for all of the timeout.</summary>
     /// <exception cref="DeadlockException">The async flow already holds the lock, so it would wait for itself.</exception>
-    public static ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(IDistributedLock one, TimeSpan timeout, CancellationToken cancellationToken)
+    public static ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
+        IDistributedLock one, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ThrowIfOutOfRange(timeout);
-        return HandleAsync(one, timeout, cancellationToken);
+        return HandleAsync(one, time, timeout, cancellationToken);
     }
 
     /// <summary>Throws a <see cref="TimeoutException"/> if another caller holds the lock for all of the timeout.</summary>
     /// <param name="one">The lock.</param>
+    /// <param name="time">The clock that measures the TTL of a handle that is never disposed.</param>
     /// <param name="timeout">Null waits until the lock is free.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
     /// <exception cref="DeadlockException">The async flow already holds the lock, so it would wait for itself.</exception>
-    public static ValueTask<IDistributedSynchronizationHandle> AcquireAsync(IDistributedLock one, TimeSpan? timeout, CancellationToken cancellationToken)
+    public static ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
+        IDistributedLock one, TimeProvider time, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var wait = timeout ?? Timeout.InfiniteTimeSpan;
         ThrowIfOutOfRange(wait);
-        return HandleOrThrowAsync(one, wait, cancellationToken);
+        return HandleOrThrowAsync(one, time, wait, cancellationToken);
     }
 
     /// <summary>The exception for a wait that has ended without the lock. Only a deadlock ends a wait without a timeout.</summary>
@@ -41,11 +44,12 @@ internal static class Acquisition
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private static async ValueTask<IDistributedSynchronizationHandle?> HandleAsync(IDistributedLock one, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async ValueTask<IDistributedSynchronizationHandle?> HandleAsync(
+        IDistributedLock one, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            return await one.TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false) is { } lease ? new LockHandle(lease) : null;
+            return await one.TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false) is { } lease ? new LockHandle(lease, time) : null;
         }
         catch (LockHeldByFlowException held)
         {
@@ -54,11 +58,12 @@ internal static class Acquisition
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private static async ValueTask<IDistributedSynchronizationHandle> HandleOrThrowAsync(IDistributedLock one, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async ValueTask<IDistributedSynchronizationHandle> HandleOrThrowAsync(
+        IDistributedLock one, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            return new LockHandle(await one.AcquireAsync(timeout, cancellationToken).ConfigureAwait(false));
+            return new LockHandle(await one.AcquireAsync(timeout, cancellationToken).ConfigureAwait(false), time);
         }
         catch (Exception deadlock) when (deadlock is LockHeldByFlowException or LockDeadlockException { IsVictim: true })
         {

@@ -6,15 +6,15 @@ using MedallionLock = Medallion.Threading.IDistributedLock;
 namespace RedisLocking.Locks;
 
 /// <summary>A lock with one holder at a time.</summary>
-internal sealed class MutexAdapter(IDistributedLock mutex) : MedallionLock
+internal sealed class MutexAdapter(IDistributedLock mutex, TimeProvider time) : MedallionLock
 {
     public string Name => OldNames.TextOf(mutex.Name);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Acquisition.TryAcquireAsync(mutex, timeout, cancellationToken);
+        Acquisition.TryAcquireAsync(mutex, time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Acquisition.AcquireAsync(mutex, timeout, cancellationToken);
+        Acquisition.AcquireAsync(mutex, time, timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         BlockedThread.Wait(() => TryAcquireAsync(timeout, cancellationToken));

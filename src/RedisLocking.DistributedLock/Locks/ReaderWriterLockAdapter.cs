@@ -32,16 +32,16 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     private IDistributedLock Upgradeable => _locks.Mutex(OldNames.ToLockName(Name + "/upgradeable"), _options);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Acquisition.TryAcquireAsync(_readers, timeout, cancellationToken);
+        Acquisition.TryAcquireAsync(_readers, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Acquisition.AcquireAsync(_readers, timeout, cancellationToken);
+        Acquisition.AcquireAsync(_readers, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Acquisition.TryAcquireAsync(_writer, timeout, cancellationToken);
+        Acquisition.TryAcquireAsync(_writer, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Acquisition.AcquireAsync(_writer, timeout, cancellationToken);
+        Acquisition.AcquireAsync(_writer, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedLockUpgradeableHandle?> TryAcquireUpgradeableReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
@@ -92,7 +92,7 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
                     await upgradeable.DisposeAsync().ConfigureAwait(false);
             }
 
-            return reader is null ? null : new UpgradeableHandle(upgradeable, reader);
+            return reader is null ? null : new UpgradeableHandle(upgradeable, reader, _time);
         }
         catch (LockHeldByFlowException held)
         {

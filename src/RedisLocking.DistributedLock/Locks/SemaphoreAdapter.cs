@@ -5,17 +5,17 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Locks;
 
 /// <summary>A lock that several callers can hold at a time.</summary>
-internal sealed class SemaphoreAdapter(IDistributedLock semaphore, int maxCount) : IDistributedSemaphore
+internal sealed class SemaphoreAdapter(IDistributedLock semaphore, int maxCount, TimeProvider time) : IDistributedSemaphore
 {
     public string Name => OldNames.TextOf(semaphore.Name);
 
     public int MaxCount => maxCount;
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Acquisition.TryAcquireAsync(semaphore, timeout, cancellationToken);
+        Acquisition.TryAcquireAsync(semaphore, time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Acquisition.AcquireAsync(semaphore, timeout, cancellationToken);
+        Acquisition.AcquireAsync(semaphore, time, timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         BlockedThread.Wait(() => TryAcquireAsync(timeout, cancellationToken));

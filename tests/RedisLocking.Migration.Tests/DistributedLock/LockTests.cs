@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Medallion.Threading;
+using Microsoft.Extensions.Logging;
 using RedisLocking.Testing;
 using RedisLocking.TestSupport;
 
@@ -173,26 +175,30 @@ public sealed class LockTests : IDisposable
     [Fact]
     public void Null_is_no_name() => Should.Throw<ArgumentNullException>(() => _provider.CreateLock(null!)).ParamName.ShouldBe("name");
 
-    [Fact]
-    public async Task A_handle_that_is_collected_without_a_disposal_frees_its_lock()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Handle_that_is_garbage_collected_logs_a_warning_and_keeps_its_lock_for_one_TTL(bool isUpgradeable)
     {
-        await AbandonAsync();
+        using var log = new RecordedLog(LogLevel.Warning);
+        using var locks = new InMemoryLockProvider(new InMemoryLockOptions(), _time, log);
+        var provider = new DistributedSynchronizationProvider(locks, new LeaseOptions { Ttl = Timeout }, _time);
+        AcquireAndDrop(provider, isUpgradeable);
 
-        await Eventually.BecomesTrueAsync(
-            () =>
-            {
-                GC.Collect();
-                GC.WaitForPendingFinalizers();
-                return _locks.Held.Count == 0;
-            },
-            "the lock was free");
+        GC.Collect();
+        await _time.UntilArmedAsync();
+        _time.Advance(Timeout - TimeSpan.FromMilliseconds(1));
+
+        (await locks.Administration.FindAsync("report")).ShouldNotBeNull();
+        await Eventually.BecomesTrueAsync(() => log.Count("lock 'report' was garbage collected") == 1, "the warning was logged");
+
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.ListAsync()).Locks.Count == 0, "all locks were released");
     }
 
-    // In a method of its own, because the caller's frame would keep the handle alive.
-    [System.Runtime.CompilerServices.MethodImpl(System.Runtime.CompilerServices.MethodImplOptions.NoInlining)]
-    private async Task AbandonAsync()
-    {
-        await _provider.CreateLock("report").AcquireAsync();
-        _locks.Held.ShouldBe(["report"]);
-    }
+    // This is a separate method because the caller's stack frame would keep the handle alive.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void AcquireAndDrop(DistributedSynchronizationProvider provider, bool isUpgradeable) =>
+        _ = isUpgradeable ? provider.AcquireUpgradeableReadLock("report") : provider.AcquireLock("report");
 }
