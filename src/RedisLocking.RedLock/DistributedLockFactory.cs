@@ -145,5 +145,5 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     }
 
     private IRedLock Outcome(IDistributedLock mutex, ILockLease? lease) =>
-        lease is null ? new RefusedRedLock(mutex.Name, RedLockStatus.Conflicted) : new AcquiredRedLock(lease, _time);
+        lease is null ? new RefusedRedLock(mutex.Name, RedLockStatus.Conflicted) : new AcquiredRedLock(mutex, lease, _time);
 }

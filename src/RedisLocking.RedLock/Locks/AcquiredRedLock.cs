@@ -4,58 +4,43 @@ using RedLockNet;
 
 namespace RedisLocking.Locks;
 
-/// <summary>A lease as a lock of RedLock.net.</summary>
-internal sealed class AcquiredRedLock(ILockLease lease, TimeProvider time) : IRedLock
+/// <summary>Represents an acquired mutex as an <see cref="IRedLock"/>.</summary>
+internal sealed class AcquiredRedLock(IDistributedLock mutex, ILockLease firstLease, TimeProvider time) : IRedLock
 {
-    private const int RenewalsPerTtl = 3;
-
+    private readonly RecoveringLease _lease = new(mutex, firstLease, time);
     private readonly long _acquiredAt = time.GetTimestamp();
     private int _extensions;
     private int _isDisposed;
 
-    public string Resource => OldNames.TextOf(lease.Name);
+    public string Resource => OldNames.TextOf(firstLease.Name);
 
-    public string LockId => lease.LeaseId;
+    /// <summary>Gets the ID of the first lease. As in RedLock.net, the value doesn't change when the lock is reacquired.</summary>
+    public string LockId => firstLease.LeaseId;
 
     public bool IsAcquired => Status == RedLockStatus.Acquired;
 
-    public RedLockStatus Status
-    {
-        get
-        {
-            if (Volatile.Read(ref _isDisposed) != 0)
-                return RedLockStatus.Unlocked;
-            try
-            {
-                // Unlike the token of the lease, this allocates nothing.
-                lease.ThrowIfLost();
-                return RedLockStatus.Acquired;
-            }
-            catch (LockLostException)
-            {
-                return RedLockStatus.Expired;
-            }
-        }
-    }
+    public RedLockStatus Status => Volatile.Read(ref _isDisposed) == 0 ? _lease.Status : RedLockStatus.Unlocked;
 
-    /// <summary>The provider counts as one instance, however many servers it uses.</summary>
+    /// <summary>Gets a summary that treats the provider as one instance, regardless of how many Redis servers it uses.</summary>
     public RedLockInstanceSummary InstanceSummary => Status switch
     {
-        RedLockStatus.Acquired => new RedLockInstanceSummary(1, 0, 0),
-        RedLockStatus.Expired => new RedLockInstanceSummary(0, 0, 1),
+        RedLockStatus.Acquired => new RedLockInstanceSummary(acquired: 1, conflicted: 0, error: 0),
+        RedLockStatus.Conflicted => new RedLockInstanceSummary(acquired: 0, conflicted: 1, error: 0),
+        RedLockStatus.Expired or RedLockStatus.NoQuorum => new RedLockInstanceSummary(acquired: 0, conflicted: 0, error: 1),
         _ => default,
     };
 
-    /// <summary>The renewals that were due while the lock was known to be held. Providers do not count them for each lease, and the one in memory needs none.</summary>
+    /// <summary>Gets the number of renewals that were due up to the last time the lock was known to be held.</summary>
+    /// <remarks>The value is calculated because providers don't count the renewals of each lease, and in-memory leases aren't renewed.</remarks>
     public int ExtendCount => CountExtensions();
 
     public void Dispose()
     {
         if (TryDispose())
-            BlockedThread.Wait(lease.DisposeAsync);
+            BlockedThread.Wait(_lease.DisposeAsync);
     }
 
-    public ValueTask DisposeAsync() => TryDispose() ? lease.DisposeAsync() : ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => TryDispose() ? _lease.DisposeAsync() : ValueTask.CompletedTask;
 
     private bool TryDispose()
     {
@@ -65,7 +50,7 @@ internal sealed class AcquiredRedLock(ILockLease lease, TimeProvider time) : IRe
 
     private int CountExtensions()
     {
-        var due = (int)(time.GetElapsedTime(_acquiredAt) * RenewalsPerTtl / (lease.Ttl ?? LeaseOptions.DefaultTtl));
+        var due = (int)(time.GetElapsedTime(_acquiredAt) / _lease.RenewalInterval);
         if (due > _extensions && IsAcquired)
             _extensions = due;
         return _extensions;
