@@ -19,6 +19,9 @@ namespace RedisLocking;
 /// </remarks>
 public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposable
 {
+    // RedLock.net makes three attempts, with two random pauses of up to 400 ms.
+    internal static readonly TimeSpan AverageRetryDuration = TimeSpan.FromMilliseconds(400);
+
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
     // No timer is longer than this. Such a wait has no end in practice.
@@ -44,12 +47,16 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     }
 
     /// <summary>
-    /// How long a call without a wait waits for a held lock. RedLock.net makes three attempts for such a call, and programs rely on
-    /// getting a lock that is held only briefly.
+    /// Gets the time that a call waits for a held lock in place of RedLock.net's retries. RedLock.net always makes three attempts, so its callers
+    /// expect to acquire a lock that's held only briefly.
     /// </summary>
-    /// <value>0 (one attempt) to 1 min. Default: 400 ms, the average time of these attempts. Ignored for calls with a wait, but with 0, a call without a retry time makes one attempt too.</value>
-    /// <exception cref="ArgumentOutOfRangeException">The value is out of its range.</exception>
-    public TimeSpan DefaultWait { get; init => field = CheckDefaultWait(value, nameof(value)); } = TimeSpan.FromMilliseconds(400);
+    /// <value>From zero (a single attempt) to 1 minute. The default is 400 ms, the average duration of RedLock.net's attempts.</value>
+    /// <remarks>
+    /// For locks in Redis, this time is added to a call's wait time. For other locks, the greater of the two is used. If both this value and
+    /// a call's retry time are zero, the call makes a single attempt.
+    /// </remarks>
+    /// <exception cref="ArgumentOutOfRangeException">The value is negative or greater than 1 minute.</exception>
+    public TimeSpan DefaultWait { get; init => field = CheckDefaultWait(value, nameof(value)); } = AverageRetryDuration;
 
     /// <summary>Takes the lock if it becomes free within <see cref="DefaultWait"/>.</summary>
     /// <param name="resource">Any text. If it is no valid <see cref="LockName"/>, the mutex is named by its beginning and its hash.</param>
@@ -62,7 +69,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// <summary>Takes the lock if it becomes free within <paramref name="waitTime"/>.</summary>
     /// <param name="resource">Any text. If it is no valid <see cref="LockName"/>, the mutex is named by its beginning and its hash.</param>
     /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to the provider's longest TTL. The nearest allowed value replaces any other.</param>
-    /// <param name="waitTime">How long to wait. 0 or less waits for <see cref="DefaultWait"/>.</param>
+    /// <param name="waitTime">The minimum time to wait. <see cref="DefaultWait"/> describes the additional time. A negative value is treated as zero.</param>
     /// <param name="retryTime">
     /// The pause between attempts while the store does not answer: at least 10 ms. A waiter for a held lock needs no
     /// attempts, because the release gives it the lock.
@@ -75,11 +82,11 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         ArgumentNullException.ThrowIfNull(resource);
         var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _features.NearestTtl(expiryTime) });
-        if (waitTime <= TimeSpan.Zero || (retryTime <= TimeSpan.Zero && DefaultWait == TimeSpan.Zero))
-            return AcquireWithDefaultWaitAsync(mutex, cancellationToken ?? CancellationToken.None);
+        var token = cancellationToken ?? CancellationToken.None;
+        if (UsesOnlyDefaultWait(waitTime, retryTime))
+            return AcquireWithDefaultWaitAsync(mutex, token);
 
-        var wait = waitTime > LongestWait ? Timeout.InfiniteTimeSpan : waitTime;
-        return AcquireAsync(mutex, wait, retryTime < ShortestRetry ? ShortestRetry : retryTime, cancellationToken ?? CancellationToken.None);
+        return AcquireAsync(mutex, GetTotalWait(waitTime), retryTime < ShortestRetry ? ShortestRetry : retryTime, token);
     }
 
     /// <summary>Same as <see cref="CreateLockAsync(string, TimeSpan)"/>, but blocks the thread.</summary>
@@ -100,6 +107,21 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         : throw new ArgumentOutOfRangeException(parameter, wait, $"{nameof(DefaultWait)} must be between 0 and 1 min.");
 
     internal bool IsOn(ILockProvider locks) => _locks == locks;
+
+    private bool UsesOnlyDefaultWait(TimeSpan waitTime, TimeSpan retryTime)
+    {
+        var isSingleAttempt = retryTime <= TimeSpan.Zero && DefaultWait == TimeSpan.Zero;
+        var isShortInMemoryWait = !_features.IsInRedis && waitTime < DefaultWait;
+        return waitTime <= TimeSpan.Zero || isSingleAttempt || isShortInMemoryWait;
+    }
+
+    private TimeSpan GetTotalWait(TimeSpan waitTime)
+    {
+        // RedLock.net can start its last three attempts just before the wait time elapses. In-memory locks don't imitate that, because a test
+        // with a fake clock advances it by exactly the wait time.
+        var extraWait = _features.IsInRedis ? DefaultWait : TimeSpan.Zero;
+        return waitTime > LongestWait - extraWait ? Timeout.InfiniteTimeSpan : waitTime + extraWait;
+    }
 
     private async Task<IRedLock> AcquireAsync(IDistributedLock mutex, TimeSpan waitTime, TimeSpan retryTime, CancellationToken cancellationToken)
     {

@@ -91,6 +91,19 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
+    public async Task Call_with_a_short_wait_time_waits_as_long_as_a_call_without_one()
+    {
+        var otherHolder = _locks.Hold("report");
+        var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromMilliseconds(50), Retry);
+        _time.Advance(TimeSpan.FromMilliseconds(399));
+
+        otherHolder.Dispose();
+
+        await using var next = await waiting.WithPatience();
+        next.IsAcquired.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task A_call_without_a_wait_gives_up_after_the_default_wait()
     {
         var somebodyElse = _locks.Hold("report");
