@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Migration;
@@ -12,6 +13,10 @@ internal static class RedisProviders
         features.ExpectUnusedServers?.Invoke();
         return features;
     }
+
+    /// <summary>Returns the clock for an adapter. Locks in Redis use the system clock, like the old libraries. Others use the registered clock.</summary>
+    public static TimeProvider? SelectClock(ILockProvider locks, IServiceProvider services) =>
+        ProviderFeatures.Of(locks).IsInRedis ? TimeProvider.System : services.GetService<TimeProvider>();
 
     /// <summary>The allowed TTL that is nearest to an expiry. A shorter one ends no lease, because leases are renewed.</summary>
     public static TimeSpan NearestTtl(this ProviderFeatures features, TimeSpan expiry) =>

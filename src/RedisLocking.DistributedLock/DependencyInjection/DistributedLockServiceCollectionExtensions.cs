@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using RedisLocking;
+using RedisLocking.Core.Migration;
 using RedisLocking.Core.Migration.Together;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -7,6 +8,12 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Registers the providers of DistributedLock on the locks of the application.</summary>
 public static class DistributedLockServiceCollectionExtensions
 {
+    private static readonly OldLibraryTypes Library = new(
+        "DistributedLock",
+        "Medallion.Threading.Redis",
+        typeof(DistributedSynchronizationProvider),
+        [typeof(IDistributedLockProvider), typeof(IDistributedReaderWriterLockProvider), typeof(IDistributedSemaphoreProvider)]);
+
     /// <summary>
     /// Registers a <see cref="DistributedSynchronizationProvider"/> as <see cref="IDistributedLockProvider"/>,
     /// <see cref="IDistributedReaderWriterLockProvider"/>, <see cref="IDistributedUpgradeableReaderWriterLockProvider"/>
@@ -17,12 +24,13 @@ public static class DistributedLockServiceCollectionExtensions
     public static IServiceCollection AddDistributedLockProviders(this IServiceCollection services, LeaseOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(services);
+        AdapterRegistration.AddSharedServices(services, Library);
         return services
-            .AddSingleton(provider => new DistributedSynchronizationProvider(provider.GetRequiredService<ILockProvider>(), options, provider.GetService<TimeProvider>()))
-            .AddSingleton<IDistributedLockProvider>(static provider => provider.GetRequiredService<DistributedSynchronizationProvider>())
-            .AddSingleton<IDistributedReaderWriterLockProvider>(static provider => provider.GetRequiredService<DistributedSynchronizationProvider>())
-            .AddSingleton<IDistributedUpgradeableReaderWriterLockProvider>(static provider => provider.GetRequiredService<DistributedSynchronizationProvider>())
-            .AddSingleton<IDistributedSemaphoreProvider>(static provider => provider.GetRequiredService<DistributedSynchronizationProvider>());
+            .AddSingleton(provider => CreateAdapter(provider, options))
+            .AddSingleton<IDistributedLockProvider, DistributedSynchronizationProvider>(GetAdapter)
+            .AddSingleton<IDistributedReaderWriterLockProvider, DistributedSynchronizationProvider>(GetAdapter)
+            .AddSingleton<IDistributedUpgradeableReaderWriterLockProvider, DistributedSynchronizationProvider>(GetAdapter)
+            .AddSingleton<IDistributedSemaphoreProvider, DistributedSynchronizationProvider>(GetAdapter);
     }
 
     /// <summary>
@@ -41,4 +49,12 @@ public static class DistributedLockServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(old);
         return TogetherRegistration.Replace(services, old, static (locks, old, time, logs) => locks.TogetherWith(old, time, logs));
     }
+
+    private static DistributedSynchronizationProvider CreateAdapter(IServiceProvider services, LeaseOptions? options)
+    {
+        var locks = services.GetRequiredService<ILockProvider>();
+        return new DistributedSynchronizationProvider(locks, options, RedisProviders.SelectClock(locks, services));
+    }
+
+    private static DistributedSynchronizationProvider GetAdapter(IServiceProvider services) => services.GetRequiredService<DistributedSynchronizationProvider>();
 }

@@ -1,4 +1,5 @@
 using RedisLocking;
+using RedisLocking.Core.Migration;
 using RedisLocking.Core.Migration.Together;
 using RedLockNet;
 
@@ -7,17 +8,15 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Registers the factory of RedLock.net on the locks of the application.</summary>
 public static class RedLockServiceCollectionExtensions
 {
+    private static readonly OldLibraryTypes Library = new("RedLock.net", "RedLockNet.SERedis", typeof(DistributedLockFactory), [typeof(IDistributedLockFactory)]);
+
     /// <summary>
     /// Registers a <see cref="DistributedLockFactory"/> as <see cref="IDistributedLockFactory"/>. It uses the registered
     /// <see cref="ILockProvider"/>.
     /// </summary>
     /// <param name="services">The services to add to.</param>
-    public static IServiceCollection AddRedLockFactory(this IServiceCollection services)
-    {
-        ArgumentNullException.ThrowIfNull(services);
-        return services.AddSingleton<IDistributedLockFactory>(
-            static provider => new DistributedLockFactory(provider.GetRequiredService<ILockProvider>(), provider.GetService<TimeProvider>()));
-    }
+    public static IServiceCollection AddRedLockFactory(this IServiceCollection services) =>
+        services.AddRedLockFactory(DistributedLockFactory.AverageRetryDuration);
 
     /// <summary>Same as <see cref="AddRedLockFactory(IServiceCollection)"/>, with another <see cref="DistributedLockFactory.DefaultWait"/>.</summary>
     /// <param name="services">The services to add to.</param>
@@ -27,8 +26,12 @@ public static class RedLockServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         DistributedLockFactory.CheckDefaultWait(defaultWait, nameof(defaultWait));
-        return services.AddSingleton<IDistributedLockFactory>(
-            provider => new DistributedLockFactory(provider.GetRequiredService<ILockProvider>(), provider.GetService<TimeProvider>()) { DefaultWait = defaultWait });
+        AdapterRegistration.AddSharedServices(services, Library);
+        return services.AddSingleton<IDistributedLockFactory, DistributedLockFactory>(provider =>
+        {
+            var locks = provider.GetRequiredService<ILockProvider>();
+            return new DistributedLockFactory(locks, RedisProviders.SelectClock(locks, provider)) { DefaultWait = defaultWait };
+        });
     }
 
     /// <summary>

@@ -48,7 +48,7 @@ internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, Time
         return parts is [var only] ? only : new TogetherJointLock(parts, time);
     }
 
-    public object? GetService(Type serviceType) => (_ours as IServiceProvider)?.GetService(serviceType);
+    public object? GetService(Type serviceType) => serviceType == typeof(TogetherProvider) ? this : (_ours as IServiceProvider)?.GetService(serviceType);
 
     private static ILockProvider Adopted(ILockProvider locks)
     {

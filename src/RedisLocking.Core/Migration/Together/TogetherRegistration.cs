@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Migration.Together;
 
@@ -19,18 +20,25 @@ internal static class TogetherRegistration
         var key = ours.ServiceKey;
 
         // No other code has this key, so only the new registration finds the services below.
-        var inside = new object();
+        var inside = new InnerServiceKey();
         services.Remove(ours);
         services.Add(WithKey(ours, inside));
         services.AddKeyedSingleton(inside, (provider, _) => createOld(provider));
         services.Add(Singleton(key, provider =>
-            combine(
-                provider.GetRequiredKeyedService<ILockProvider>(inside), provider.GetRequiredKeyedService<TOld>(inside), provider.GetService<TimeProvider>(), provider.GetService<ILoggerFactory>())));
+        {
+            var locks = provider.GetRequiredKeyedService<ILockProvider>(inside);
+            var old = provider.GetRequiredKeyedService<TOld>(inside);
+            return combine(locks, old, RedisProviders.SelectClock(locks, provider), provider.GetService<ILoggerFactory>());
+        }));
 
         KeepInside<ILockAdministration>(services, key, inside);
         KeepInside<IAnswerStore>(services, key, inside);
+        ProviderClock.RequireRealTime(services, key);
         return services;
     }
+
+    /// <summary>Returns whether <see cref="Replace"/> was called for the services.</summary>
+    public static bool IsIn(IServiceCollection services) => services.Any(service => service.ServiceKey is InnerServiceKey);
 
     /// <summary>A service that belongs to the provider that was replaced, and gets it from the container, still gets that one.</summary>
     private static void KeepInside<T>(IServiceCollection services, object? key, object inside)
@@ -65,6 +73,8 @@ internal static class TogetherRegistration
             return one.ImplementationFactory;
         return one.KeyedImplementationFactory is { } keyed ? provider => keyed(provider, one.ServiceKey) : null;
     }
+
+    private sealed class InnerServiceKey;
 
     /// <summary>The services as they were before the replacement.</summary>
     private sealed class ServicesInside(IServiceProvider services, object? key, object inside) : IKeyedServiceProvider

@@ -1,0 +1,79 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Migration.Together;
+
+namespace RedisLocking.Core.Migration;
+
+/// <summary>Logs a warning at startup if an old library is still registered in addition to its adapter, and <c>TogetherWith</c> isn't used.</summary>
+/// <remarks>Keyed services are ignored, because a key indicates that the application uses a separate set of locks on purpose.</remarks>
+internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCollection registrations, OldLibraryTypes library) : IHostedService
+{
+    // After this time, startup continues and the check completes in the background.
+    private static readonly TimeSpan MaxStartupDelay = TimeSpan.FromSeconds(3);
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        // A test can add the adapter on top of the application's registrations.
+        if (BuildTime.IsNow || TestHost.HasTestLocks(services) || TogetherRegistration.IsIn(registrations))
+            return;
+
+        // The check might run a factory of the application, which can block while it connects, or throw. Neither may prevent startup.
+        var check = IgnoreFailureAsync(Task.Run(Check, cancellationToken));
+        await IgnoreFailureAsync(check.WaitAsync(MaxStartupDelay, TimeProvider.System, cancellationToken)).ConfigureAwait(false);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private static async Task IgnoreFailureAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Returns the class of a service, or null if only running its factory would reveal it.</summary>
+    private static Type? FindImplementationType(ServiceDescriptor service)
+    {
+        if (service.ImplementationFactory is not { } factory)
+            return service.ImplementationType ?? service.ImplementationInstance?.GetType();
+
+        var returnType = factory.GetType().GenericTypeArguments[^1];
+        return returnType.IsInterface || returnType == typeof(object) ? null : returnType;
+    }
+
+    private void Check()
+    {
+        if (FindOldService() is not { } serviceType)
+            return;
+
+        // The application can also call TogetherWith on the provider itself.
+        if (ProviderFeatures.Find<TogetherProvider>(services.GetRequiredService<ILockProvider>()) is not null)
+            return;
+
+        services.GetService<ILoggerFactory>()?.CreateLogger(AdapterLog.Category).OldLibraryStillRegistered(serviceType.Name, library.Name);
+    }
+
+    private Type? FindOldService()
+    {
+        var unkeyed = registrations.Where(service => !service.IsKeyedService).ToList();
+        var original = unkeyed.Find(service => library.IsOriginal(FindImplementationType(service)));
+        if (original is not null)
+            return original.ServiceType;
+
+        return library.Interfaces.FirstOrDefault(contract => HasOldFactory(unkeyed.FindAll(service => service.ServiceType == contract)));
+    }
+
+    /// <summary>Returns whether the registrations of one interface include a factory that appears to create the old library's provider.</summary>
+    private bool HasOldFactory(List<ServiceDescriptor> candidates)
+    {
+        // The container never runs a factory that the adapter replaces, so the check doesn't run it either. It's a leftover in any case.
+        var adapterIndex = candidates.FindIndex(service => FindImplementationType(service) == library.Adapter);
+        if (candidates.Take(adapterIndex).Any(service => FindImplementationType(service) is null))
+            return true;
+
+        // A factory that replaces the adapter might only decorate it.
+        if (candidates is not [.., var effective] || FindImplementationType(effective) is not null)
+            return false;
+
+        using var scope = services.CreateScope();
+        return library.IsOriginal(scope.ServiceProvider.GetService(effective.ServiceType)?.GetType());
+    }
+}
