@@ -6,23 +6,27 @@ using MedallionLock = Medallion.Threading.IDistributedLock;
 namespace RedisLocking;
 
 /// <summary>
-/// The providers of DistributedLock on any <see cref="ILockProvider"/>: locks, readers and writers with upgrade, and
-/// semaphores. Code that uses the interfaces of DistributedLock needs no change.
+/// Implements DistributedLock's providers for locks, upgradeable reader-writer locks and semaphores with any <see cref="ILockProvider"/>.
+/// Code that uses the DistributedLock interfaces doesn't need to change.
 /// </summary>
 /// <remarks>
-/// The locks are those of the <see cref="ILockProvider"/>: <c>CreateLock("a")</c> and <c>locks.Mutex("a")</c> exclude
-/// each other. Exceptions of RedisLocking that DistributedLock does not have pass through, such as
-/// <see cref="LockUnavailableException"/> if the store does not answer.
+/// The adapter shares its locks with the <see cref="ILockProvider"/>, so <c>CreateLock("a")</c> and <c>locks.Mutex("a")</c> exclude each other.
+/// RedisLocking exceptions that have no equivalent in DistributedLock are propagated, such as <see cref="LockUnavailableException"/> during an outage.
+/// A handle that is garbage collected without being disposed keeps its lock for one more TTL.
 /// </remarks>
-public sealed class DistributedSynchronizationProvider : IDistributedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider
+public sealed class DistributedSynchronizationProvider
+    : IDistributedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     private readonly ILockProvider _locks;
     private readonly LeaseOptions? _options;
     private readonly TimeProvider _time;
 
-    /// <summary>Creates the provider. It needs no disposal: <paramref name="locks"/> remains the caller's.</summary>
-    /// <param name="locks">The provider of the locks.</param>
-    /// <param name="options">The options of all leases. <see cref="LeaseOptions.Ttl"/> is the <c>Expiry</c> of DistributedLock, and is shortened to the provider's longest TTL. Null uses the provider's options.</param>
+    /// <summary>Initializes a new instance of the <see cref="DistributedSynchronizationProvider"/> class.</summary>
+    /// <param name="locks">The lock provider. The caller remains responsible for disposing it.</param>
+    /// <param name="options">
+    /// The options for all leases, or null to use the provider's options. <see cref="LeaseOptions.Ttl"/> corresponds to DistributedLock's
+    /// <c>Expiry</c>, and is limited to the provider's maximum TTL.
+    /// </param>
     /// <param name="timeProvider">
     /// The clock for the timeouts of upgradeable readers and for the expiry of handles that are never disposed, or null to use the system clock.
     /// </param>
@@ -35,27 +39,28 @@ public sealed class DistributedSynchronizationProvider : IDistributedLockProvide
         _time = timeProvider ?? TimeProvider.System;
     }
 
-    /// <summary>A lock with one holder at a time: <see cref="ILockProvider.Mutex"/>.</summary>
-    /// <param name="name">Any text. If it is no valid <see cref="LockName"/>, the lock is named by its beginning and its hash.</param>
+    /// <summary>Creates an exclusive lock that is backed by <see cref="ILockProvider.Mutex"/>.</summary>
+    /// <param name="name">Any string. If it isn't a valid <see cref="LockName"/>, the lock name is derived from its prefix and its hash.</param>
     public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(NameOf(name), _options), _time);
 
-    /// <summary>Readers and writers: <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
+    /// <summary>Creates a reader-writer lock that is backed by <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
     /// <inheritdoc cref="CreateLock"/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) => CreateUpgradeableReaderWriterLock(name);
 
-    /// <summary>Readers and writers, and one reader at a time that can become the writer.</summary>
-    /// <param name="name">Any text. An upgradeable reader also holds the mutex with this name and <c>/upgradeable</c> after it.</param>
-    public IDistributedUpgradeableReaderWriterLock CreateUpgradeableReaderWriterLock(string name) => new ReaderWriterLockAdapter(_locks, NameOf(name), _options, _time);
+    /// <summary>Creates a reader-writer lock in which one reader at a time can upgrade to a write lock.</summary>
+    /// <param name="name">Any string. An upgradeable reader also holds the mutex that has this name with the suffix <c>/upgradeable</c>.</param>
+    public IDistributedUpgradeableReaderWriterLock CreateUpgradeableReaderWriterLock(string name) =>
+        new ReaderWriterLockAdapter(_locks, NameOf(name), _options, _time);
 
-    /// <summary>A lock that several callers can hold at a time: <see cref="ILockProvider.Semaphore"/>.</summary>
-    /// <param name="name">Any text.</param>
-    /// <param name="maxCount">1 or more. At most <see cref="ILockProvider.MaxPermits"/> callers hold the lock at a time.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="maxCount"/> is below 1.</exception>
+    /// <summary>Creates a semaphore that is backed by <see cref="ILockProvider.Semaphore"/>.</summary>
+    /// <param name="name">Any string.</param>
+    /// <param name="maxCount">The maximum number of concurrent holders. The effective limit is at most <see cref="ILockProvider.MaxPermits"/>.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="maxCount"/> is less than 1.</exception>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount)
     {
         var lockName = NameOf(name);
         if (maxCount < 1)
-            throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, $"The {nameof(maxCount)} of semaphore '{lockName}' must be 1 or more.");
+            throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, $"The {nameof(maxCount)} of semaphore '{lockName}' must be at least 1.");
         return new SemaphoreAdapter(_locks.Semaphore(lockName, Math.Min(maxCount, ILockProvider.MaxPermits), _options), maxCount, _time);
     }
 

@@ -8,14 +8,16 @@ using RedLockNet;
 namespace RedisLocking;
 
 /// <summary>
-/// The factory of RedLock.net on any <see cref="ILockProvider"/>. Code that uses <see cref="IDistributedLockFactory"/> and
-/// <see cref="IRedLock"/> needs no change.
+/// Implements RedLock.net's factory with any <see cref="ILockProvider"/>. Code that uses <see cref="IDistributedLockFactory"/> and
+/// <see cref="IRedLock"/> doesn't need to change.
 /// </summary>
 /// <remarks>
-/// The locks are mutexes of the <see cref="ILockProvider"/>: a resource and a mutex of the same name exclude each other.
-/// As in RedLock.net, a lock that was not acquired is an object with <see cref="IRedLock.IsAcquired"/> false, and
-/// <see cref="IRedLock.Status"/> tells a held lock (<see cref="RedLockStatus.Conflicted"/>) from a store that does not
-/// answer (<see cref="RedLockStatus.NoQuorum"/>).
+/// <para>
+/// Each resource is the provider's mutex of the same name. As in RedLock.net, a failed acquisition returns an object whose
+/// <see cref="IRedLock.IsAcquired"/> is false. Its <see cref="IRedLock.Status"/> is <see cref="RedLockStatus.Conflicted"/> if another caller
+/// holds the lock, and <see cref="RedLockStatus.NoQuorum"/> if the store is unavailable.
+/// </para>
+/// <para>If a lock is lost because its key disappeared or Redis was unavailable, it's reacquired when it becomes available again.</para>
 /// </remarks>
 public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposable
 {
@@ -24,10 +26,10 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
 
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
-    // No timer is longer than this. Such a wait has no end in practice.
+    // The maximum due time of a timer. A longer wait is treated as infinite.
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(int.MaxValue);
 
-    // A wait that is this much overdue has a clock that stands still.
+    // If a wait is overdue by this much real time, the provider is assumed to use a frozen test clock.
     private static readonly TimeSpan StoppedClock = TimeSpan.FromSeconds(1);
 
     private readonly ILockProvider _locks;
@@ -35,9 +37,9 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     private readonly TimeProvider _time;
     private volatile bool _isDisposed;
 
-    /// <summary>Creates the factory.</summary>
-    /// <param name="locks">The provider of the locks. The factory does not dispose it.</param>
-    /// <param name="timeProvider">The clock for attempts while the store does not answer, and for <see cref="IRedLock.ExtendCount"/>. Null uses the system clock.</param>
+    /// <summary>Initializes a new instance of the <see cref="DistributedLockFactory"/> class.</summary>
+    /// <param name="locks">The lock provider. The caller remains responsible for disposing it.</param>
+    /// <param name="timeProvider">The clock for retries and for <see cref="IRedLock.ExtendCount"/>, or null to use the system clock.</param>
     public DistributedLockFactory(ILockProvider locks, TimeProvider? timeProvider = null)
     {
         ArgumentNullException.ThrowIfNull(locks);
@@ -58,26 +60,27 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// <exception cref="ArgumentOutOfRangeException">The value is negative or greater than 1 minute.</exception>
     public TimeSpan DefaultWait { get; init => field = CheckDefaultWait(value, nameof(value)); } = AverageRetryDuration;
 
-    /// <summary>Takes the lock if it becomes free within <see cref="DefaultWait"/>.</summary>
-    /// <param name="resource">Any text. If it is no valid <see cref="LockName"/>, the mutex is named by its beginning and its hash.</param>
-    /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to the provider's longest TTL. The nearest allowed value replaces any other.</param>
-    /// <exception cref="ObjectDisposedException">The factory or the provider is disposed.</exception>
-    /// <exception cref="LockUnavailableException">The name is held as another kind of lock. Trying again does not help.</exception>
+    /// <summary>Acquires the lock if it becomes available within <see cref="DefaultWait"/>.</summary>
+    /// <param name="resource">Any string. If it isn't a valid <see cref="LockName"/>, the lock name is derived from its prefix and its hash.</param>
+    /// <param name="expiryTime">The time for which the lock outlives a crashed process. It's clamped between 100 ms and the provider's maximum TTL.</param>
+    /// <exception cref="ObjectDisposedException">The factory or the provider has been disposed.</exception>
+    /// <exception cref="LockUnavailableException">The name is held as a different lock type. Retrying doesn't resolve this error.</exception>
     public Task<IRedLock> CreateLockAsync(string resource, TimeSpan expiryTime) =>
         CreateLockAsync(resource, expiryTime, TimeSpan.Zero, TimeSpan.Zero);
 
-    /// <summary>Takes the lock if it becomes free within <paramref name="waitTime"/>.</summary>
-    /// <param name="resource">Any text. If it is no valid <see cref="LockName"/>, the mutex is named by its beginning and its hash.</param>
-    /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to the provider's longest TTL. The nearest allowed value replaces any other.</param>
+    /// <summary>Acquires the lock, and waits for at least <paramref name="waitTime"/> if another caller holds it.</summary>
+    /// <param name="resource">Any string. If it isn't a valid <see cref="LockName"/>, the lock name is derived from its prefix and its hash.</param>
+    /// <param name="expiryTime">The time for which the lock outlives a crashed process. It's clamped between 100 ms and the provider's maximum TTL.</param>
     /// <param name="waitTime">The minimum time to wait. <see cref="DefaultWait"/> describes the additional time. A negative value is treated as zero.</param>
     /// <param name="retryTime">
-    /// The pause between attempts while the store does not answer: at least 10 ms. A waiter for a held lock needs no
-    /// attempts, because the release gives it the lock.
+    /// The delay between attempts while the store is unavailable, with a minimum of 10 ms. It isn't used while another caller holds the lock,
+    /// because the release notifies the waiter.
     /// </param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <inheritdoc cref="CreateLockAsync(string, TimeSpan)"/>
-    public Task<IRedLock> CreateLockAsync(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null)
+    public Task<IRedLock> CreateLockAsync(
+        string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         ArgumentNullException.ThrowIfNull(resource);
@@ -89,17 +92,17 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         return AcquireAsync(mutex, GetTotalWait(waitTime), retryTime < ShortestRetry ? ShortestRetry : retryTime, token);
     }
 
-    /// <summary>Same as <see cref="CreateLockAsync(string, TimeSpan)"/>, but blocks the thread.</summary>
+    /// <summary>Synchronously acquires the lock if it becomes available within <see cref="DefaultWait"/>.</summary>
     /// <inheritdoc cref="CreateLockAsync(string, TimeSpan)"/>
     public IRedLock CreateLock(string resource, TimeSpan expiryTime) =>
         BlockedThread.Wait(() => new ValueTask<IRedLock>(CreateLockAsync(resource, expiryTime)));
 
-    /// <summary>Same as <see cref="CreateLockAsync(string, TimeSpan, TimeSpan, TimeSpan, CancellationToken?)"/>, but blocks the thread.</summary>
+    /// <summary>Synchronously acquires the lock, and waits for at least <paramref name="waitTime"/> if another caller holds it.</summary>
     /// <inheritdoc cref="CreateLockAsync(string, TimeSpan, TimeSpan, TimeSpan, CancellationToken?)"/>
     public IRedLock CreateLock(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) =>
         BlockedThread.Wait(() => new ValueTask<IRedLock>(CreateLockAsync(resource, expiryTime, waitTime, retryTime, cancellationToken)));
 
-    /// <summary>Ends the factory, which creates no locks after that. Held locks stay held until they are disposed.</summary>
+    /// <summary>Prevents the factory from creating more locks. Locks that are already held remain held until they're disposed.</summary>
     public void Dispose() => _isDisposed = true;
 
     internal static TimeSpan CheckDefaultWait(TimeSpan wait, string parameter) => wait >= TimeSpan.Zero && wait <= TimeSpan.FromMinutes(1)
@@ -130,7 +133,8 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         {
             try
             {
-                return Outcome(mutex, await mutex.TryAcquireAsync(wait.Left, cancellationToken).ConfigureAwait(false));
+                var lease = await mutex.TryAcquireAsync(wait.Left, cancellationToken).ConfigureAwait(false);
+                return Outcome(mutex, lease);
             }
             catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)
             {
@@ -142,10 +146,14 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         }
     }
 
-    /// <summary>The caller has not asked for this wait, so neither the order of its locks nor a test's clock that stands still may fail it.</summary>
+    /// <summary>
+    /// Waits for <see cref="DefaultWait"/>. The caller didn't request this wait, so a lock order violation or a frozen test clock must not fail
+    /// the call. In those cases, it makes a single attempt instead.
+    /// </summary>
     private async Task<IRedLock> AcquireWithDefaultWaitAsync(IDistributedLock mutex, CancellationToken cancellationToken)
     {
-        using var realTime = !_features.IsInRedis && DefaultWait > TimeSpan.Zero ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
+        var clockMayBeFrozen = !_features.IsInRedis && DefaultWait > TimeSpan.Zero;
+        using var realTime = clockMayBeFrozen ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         try
         {
             try
@@ -153,11 +161,13 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
                 var attempt = mutex.TryAcquireAsync(DefaultWait, realTime?.Token ?? cancellationToken);
                 if (!attempt.IsCompleted)
                     realTime?.CancelAfter(DefaultWait + StoppedClock);
-                return Outcome(mutex, await attempt.ConfigureAwait(false));
+                var lease = await attempt.ConfigureAwait(false);
+                return Outcome(mutex, lease);
             }
-            catch (Exception refusal) when (refusal is LockOrderException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            catch (Exception refusal) when (refusal is (LockOrderException or OperationCanceledException) && !cancellationToken.IsCancellationRequested)
             {
-                return Outcome(mutex, await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false));
+                var lease = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+                return Outcome(mutex, lease);
             }
         }
         catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)

@@ -3,7 +3,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>200 synchronous callers in a process whose thread pool has no free thread, and cannot add one.</summary>
+/// <summary>Runs up to 200 synchronous callers in a process whose thread pool has no free thread and can't grow.</summary>
 [Tier.System]
 public sealed class BlockingCallerTests
 {
@@ -55,7 +55,9 @@ public sealed class BlockingCallerTests
 
     private static async Task<List<string>> RunAsync(string redis, string setUp, bool onLeastClient)
     {
-        await using var worker = onLeastClient ? await WorkerProcess.StartOnLeastClientAsync(redis, "blocking", setUp) : await WorkerProcess.StartAsync(redis, "blocking", setUp);
+        await using var worker = onLeastClient
+            ? await WorkerProcess.StartOnLeastClientAsync(redis, "blocking", setUp)
+            : await WorkerProcess.StartAsync(redis, "blocking", setUp);
         List<string> lines = [];
         while (await worker.NextLineOrEndAsync() is { } line)
             lines.Add(line);

@@ -2,11 +2,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Applications that were written for the old libraries run on our locks in Redis. Only the creation of the provider differs.</summary>
+/// <summary>Runs code that was written for the old libraries on the adapters, with Redis. Only the creation of the provider differs.</summary>
 [Tier.Redis]
 public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposable
 {
-    private readonly RedisLockProvider _locks = new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisLockProvider _locks = new(
+        new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
@@ -41,6 +42,6 @@ public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposa
         application.Lock("order");
         redlockFactory.Dispose();
 
-        application.Done.ShouldBe(["at once", "after a wait", "unless cancelled", "sync", "sync, after a wait"]);
+        application.Done.ShouldBe(["without a wait", "after a wait", "cancelable", "sync", "sync, after a wait"]);
     }
 }

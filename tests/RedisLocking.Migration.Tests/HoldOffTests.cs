@@ -6,7 +6,7 @@ using RedLockNet;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>The old libraries have no hold-off, so their calls must work on a provider that has one.</summary>
+/// <summary>Tests the adapters on providers with a <c>RestartHoldOff</c>, which the old libraries don't have.</summary>
 [Tier.System]
 public sealed class HoldOffTests : IDisposable
 {
@@ -36,7 +36,7 @@ public sealed class HoldOffTests : IDisposable
         await Task.WhenAll(first.Select(redLock => redLock.DisposeAsync().AsTask()));
         _log.Count(Admitted).ShouldBe(1);
 
-        // Not even the statistics show this loss, but both processes know that the servers have voted.
+        // Resetting the statistics hides the data loss, but both providers remember that the servers have voted before.
         foreach (var server in servers.All)
         {
             await server.CliAsync("FLUSHALL");
@@ -97,14 +97,22 @@ public sealed class HoldOffTests : IDisposable
 
         redLock.IsAcquired.ShouldBeTrue();
         foreach (var key in new[] { "locks:{red}", "locks:{other}" })
-            (await Task.WhenAll(servers.All.Select(server => server.CliAsync("PTTL", key)))).Max(reply => reply.Number).ShouldBeInRange(30_001, 60_000);
+        {
+            var ttls = await Task.WhenAll(servers.All.Select(server => server.CliAsync("PTTL", key)));
+            ttls.Max(reply => reply.Number).ShouldBeInRange(30_001, 60_000);
+        }
     }
 
     [Fact]
     public async Task One_server_with_a_hold_off_shortens_it_too()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, RestartHoldOff = TimeSpan.FromMinutes(1), OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var locks = new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = server.ConnectionString,
+            RestartHoldOff = TimeSpan.FromMinutes(1),
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
         await locks.InitializeAsync();
         using var factory = new DistributedLockFactory(locks);
 
@@ -114,5 +122,13 @@ public sealed class HoldOffTests : IDisposable
     }
 
     private RedisQuorumLockProvider Quorum(ThreeServers servers, TimeSpan holdOff, string prefix = "locks") => new(
-        new RedisLockOptions { Quorum = servers.Addresses, RestartHoldOff = holdOff, Ttl = Short, KeyPrefix = prefix, OperationDeadline = TimeSpan.FromSeconds(30) }, loggerFactory: _log);
+        new RedisLockOptions
+        {
+            Quorum = servers.Addresses,
+            RestartHoldOff = holdOff,
+            Ttl = Short,
+            KeyPrefix = prefix,
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        },
+        loggerFactory: _log);
 }

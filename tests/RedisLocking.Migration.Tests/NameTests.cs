@@ -5,13 +5,13 @@ using RedisLocking.TestWorker.Migration;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>The old libraries take any text as a name.</summary>
+/// <summary>Tests that the adapters accept any string as a lock name, as the old libraries do.</summary>
 [Tier.Redis]
 public sealed class NameTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
 
-    // Not data of a theory, whose serialization would replace unpaired surrogates.
+    // These aren't theory data, because xUnit's serialization would replace the unpaired surrogates.
     private static readonly string[] Names =
     [
         "", new('n', 1024), new('n', 1025), new string('n', 1025) + "1", new string('n', 1025) + "2", new('é', 513), new('\\', 100_000),
@@ -21,7 +21,8 @@ public sealed class NameTests(RedisServerFixture redis)
     [Fact]
     public async Task In_Redis_each_name_is_a_lock_of_its_own()
     {
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = "names", OperationDeadline = Expiry });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = "names", OperationDeadline = Expiry });
         await EachNameIsALockOfItsOwnAsync(locks);
     }
 
@@ -39,7 +40,8 @@ public sealed class NameTests(RedisServerFixture redis)
         var provider = new DistributedSynchronizationProvider(locks);
         foreach (var name in Names)
         {
-            var (shelf, semaphore) = (provider.CreateUpgradeableReaderWriterLock(name), provider.CreateSemaphore(name, 1));
+            var shelf = provider.CreateUpgradeableReaderWriterLock(name);
+            var semaphore = provider.CreateSemaphore(name, 1);
             (shelf.Name, semaphore.Name).ShouldBe((name, name));
             await using (var reader = await shelf.AcquireUpgradeableReadLockAsync())
                 await reader.UpgradeToWriteLockAsync();
@@ -58,7 +60,8 @@ public sealed class NameTests(RedisServerFixture redis)
 
         await using var all = await provider.AcquireAllLocksAsync([.. valid, "", "a\uD83D"]);
 
-        locks.Held.Select(name => name.Value).ShouldBe([.. valid, OfEmpty, "a~redislocking-sha256:b0e6f334ac974a699d7a07e2c5820f51533e18e2b43574799a40815bf9a84dec"]);
+        locks.Held.Select(name => name.Value)
+            .ShouldBe([.. valid, OfEmpty, "a~redislocking-sha256:b0e6f334ac974a699d7a07e2c5820f51533e18e2b43574799a40815bf9a84dec"]);
     }
 
     [Fact]

@@ -39,7 +39,8 @@ public sealed class RegistrationTests
         await using var services = new ServiceCollection().AddTestLocking().AddRedLockFactory(TimeSpan.Zero).BuildServiceProvider();
         using var somebodyElse = services.GetRequiredService<TestLocks>().Hold("a");
 
-        var refused = services.GetRequiredService<IDistributedLockFactory>().CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(wait), retryTime: TimeSpan.Zero);
+        var factory = services.GetRequiredService<IDistributedLockFactory>();
+        var refused = factory.CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(wait), retryTime: TimeSpan.Zero);
 
         refused.IsCompleted.ShouldBeTrue();
         (await refused).Status.ShouldBe(RedLockStatus.Conflicted);
@@ -109,5 +110,5 @@ public sealed class RegistrationTests
     [Fact]
     public void TogetherWith_without_a_provider_says_what_is_missing() =>
         Should.Throw<InvalidOperationException>(() => new ServiceCollection().TogetherWith(_ => new DistributedLockFactory(new TestLocks())))
-            .Message.ShouldBe("No ILockProvider is registered. Call TogetherWith after AddRedisLocking.");
+            .Message.ShouldBe("No ILockProvider is registered. Call TogetherWith after AddRedisLocks.");
 }

@@ -26,7 +26,8 @@ public sealed class StallTests
             provider.AcquireReadLockAsync("reader", Wait).AsTask(),
             provider.AcquireWriteLockAsync("writer", Wait).AsTask(),
             provider.AcquireSemaphoreAsync("permit", 2, Wait).AsTask(),
-            Task.Factory.StartNew(() => provider.AcquireLock("blocking", Wait), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+            Task.Factory.StartNew(
+                () => provider.AcquireLock("blocking", Wait), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
         await upgrade;
 
         await using var acquired = await redLock;

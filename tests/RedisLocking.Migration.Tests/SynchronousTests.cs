@@ -3,13 +3,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>The synchronous methods of the old libraries, where a careless wait for asynchronous code deadlocks.</summary>
+/// <summary>Tests the adapters' synchronous methods in situations in which naive sync-over-async code would deadlock.</summary>
 [Tier.Redis]
 public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposable
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
-    private readonly RedisLockProvider _locks = new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisLockProvider _locks = new(
+        new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
@@ -49,12 +50,13 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
         }).WithPatience();
     }
 
-    // The answer of the inner call is meant for the thread that the provider blocks.
+    // The inner call's continuation would normally run on the calling thread, which this provider blocks.
     [Fact]
     public Task A_provider_of_the_application_may_block_the_calling_thread() =>
-        OnAThreadThatPostsToItselfAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose()).WithPatience();
+        OnAThreadThatPostsToItselfAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose())
+            .WithPatience();
 
-    // More callers than the pool has threads, and each blocks one until it has had the lock.
+    // Starts more callers than the pool has threads. Each caller blocks a thread until it has acquired and released the lock.
     private static async Task OnEveryThreadAsync(Func<IDisposable> acquire)
     {
         ThreadPool.GetMinThreads(out var threads, out _);
@@ -110,7 +112,7 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
             new(inner.Mutex(Name).AcquireAsync(wait, cancellationToken).AsTask().GetAwaiter().GetResult());
     }
 
-    /// <summary>The context of a thread that is blocked: what is posted to it never runs.</summary>
+    /// <summary>Simulates the synchronization context of a blocked thread, which never runs posted callbacks.</summary>
     private sealed class BlockedContext : SynchronizationContext
     {
         public override void Post(SendOrPostCallback d, object? state)

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>The servers of a quorum.</summary>
+/// <summary>Runs the three Redis servers of a quorum.</summary>
 internal sealed class ThreeServers(RedisServer[] servers) : IAsyncDisposable
 {
     public IReadOnlyList<RedisServer> All => servers;
@@ -14,7 +14,8 @@ internal sealed class ThreeServers(RedisServer[] servers) : IAsyncDisposable
 
     public async Task UntilUpForAsync(TimeSpan time)
     {
-        var line = string.Create(CultureInfo.InvariantCulture, $"return tonumber(string.match(redis.call('INFO'), 'uptime_in_seconds:(%d+)')) > {time.TotalSeconds} and 1 or 0");
+        var line = string.Create(
+            CultureInfo.InvariantCulture, $"return tonumber(string.match(redis.call('INFO'), 'uptime_in_seconds:(%d+)')) > {time.TotalSeconds} and 1 or 0");
         foreach (var server in servers)
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EVAL", line, "0")).Number == 1, "the server was up long enough");
     }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Synchronous calls use the second client of a provider, and asynchronous ones the first.</summary>
+/// <summary>Tests the consistency of a provider's two Redis clients. Asynchronous calls use the first client, and synchronous calls use the second.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class TwoClientTests
 {
@@ -44,7 +44,7 @@ public sealed class TwoClientTests
         await BothClientsAsync(server, provider);
         await using var reader = await other.ReadLock("shelf").AcquireAsync(TimeSpan.Zero);
 
-        // The first leave loads its script.
+        // Warm up: the first writer that leaves the queue loads the script for it.
         (await provider.TryAcquireWriteLockAsync("shelf", TimeSpan.FromMilliseconds(20))).ShouldBeNull();
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{shelf}:queue")).Number == 0, "the writer had left");
         for (var round = 0; round < 20; round++)
@@ -54,7 +54,8 @@ public sealed class TwoClientTests
         }
     }
 
-    private static RedisLockProvider Provider(string address) => new(new RedisLockOptions { ConnectionString = address, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private static RedisLockProvider Provider(string address) =>
+        new(new RedisLockOptions { ConnectionString = address, OperationDeadline = TimeSpan.FromSeconds(30) });
 
     private static bool TryBlocking(DistributedSynchronizationProvider provider, string name)
     {
@@ -68,7 +69,7 @@ public sealed class TwoClientTests
         return handle is not null;
     }
 
-    /// <summary>Returns the ids of the two connections, when both have sent a script.</summary>
+    /// <summary>Waits until both clients have sent a lock command, and returns the IDs of their connections.</summary>
     private static async Task<List<long>> BothClientsAsync(RedisServer server, DistributedSynchronizationProvider provider)
     {
         List<long> ids = [];

@@ -7,34 +7,35 @@ using System.Text;
 namespace RedisLocking.Core.Migration;
 
 /// <summary>
-/// Turns the names of the old libraries, which may be any text, into names of locks. A valid name stays as it is. Any other becomes its
-/// beginning, a mark and its hash. This is a part of the layout, because every process must find the same name.
+/// Converts the names of the old libraries, which can be any string, to lock names. A valid name is left unchanged. Any other name is replaced by
+/// its prefix, a marker and its hash. This mapping is part of the stored format, because every process must derive the same name.
 /// </summary>
 internal static class OldNames
 {
     private const string Mark = "~redislocking-sha256:";
     private const int KeptLength = 64;
 
-    // While both libraries lock together, the old one needs the text that the other servers pass to it.
+    // With TogetherWith, the old library must receive the same string that other application instances pass to it.
     private static readonly ConditionalWeakTable<LockName, string> Originals = [];
 
     public static LockName ToLockName(string text)
     {
-        // Also a text that looks hashed stays, because the released adapters lock it as it is. At worst, two names share a lock.
-        var valid = ValidLength(text);
-        if (valid > 0 && valid == text.Length && Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes)
+        // Leave a valid name unchanged even if it looks like a hashed name, for compatibility with released versions of the adapters.
+        // At worst, two names map to the same lock.
+        var isWellFormed = text.Length > 0 && ValidLength(text) == text.Length;
+        if (isWellFormed && Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes)
             return new LockName(text);
 
-        var beginning = text.AsSpan(0, Math.Min(text.Length, KeptLength));
-        var name = new LockName(string.Concat(beginning[..ValidLength(beginning)], Mark, Hash(text)));
+        var prefix = text.AsSpan(0, Math.Min(text.Length, KeptLength));
+        var name = new LockName(string.Concat(prefix[..ValidLength(prefix)], Mark, Hash(text)));
         Originals.Add(name, text);
         return name;
     }
 
-    /// <summary>The text from which the name was made.</summary>
+    /// <summary>Returns the string from which <see cref="ToLockName"/> created the name.</summary>
     public static string TextOf(LockName name) => Originals.TryGetValue(name, out var text) ? text : name.Value;
 
-    /// <summary>The length up to the first unpaired surrogate.</summary>
+    /// <summary>Returns the number of characters before the first unpaired surrogate, or the full length if there is none.</summary>
     private static int ValidLength(ReadOnlySpan<char> text)
     {
         var length = text.IndexOfAnyInRange('\uD800', '\uDFFF');
@@ -45,7 +46,7 @@ internal static class OldNames
         return length;
     }
 
-    // Of UTF-16, because UTF-8 would turn all unpaired surrogates into one character.
+    // Hashes the UTF-16 code units, because UTF-8 encoding would map all unpaired surrogates to the same character.
     private static string Hash(string text)
     {
         var bytes = new byte[text.Length * sizeof(char)];

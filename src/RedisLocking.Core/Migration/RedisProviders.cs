@@ -3,10 +3,10 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Migration;
 
-/// <summary>Fits the calls of the old libraries to a provider with a hold-off, which those libraries do not have.</summary>
+/// <summary>Reconciles the expectations of the old libraries with the features of a provider, such as its restart hold-off.</summary>
 internal static class RedisProviders
 {
-    /// <summary>Tells the provider that it replaces an old library, and returns its features.</summary>
+    /// <summary>Notifies the provider that it replaces an old library, and returns its features.</summary>
     public static ProviderFeatures Adopt(ILockProvider locks)
     {
         var features = ProviderFeatures.Of(locks);
@@ -18,7 +18,7 @@ internal static class RedisProviders
     public static TimeProvider? SelectClock(ILockProvider locks, IServiceProvider services) =>
         ProviderFeatures.Of(locks).IsInRedis ? TimeProvider.System : services.GetService<TimeProvider>();
 
-    /// <summary>The allowed TTL that is nearest to an expiry. A shorter one ends no lease, because leases are renewed.</summary>
+    /// <summary>Returns the allowed TTL that is closest to the expiry. Shortening the expiry is safe, because leases are renewed.</summary>
     public static TimeSpan NearestTtl(this ProviderFeatures features, TimeSpan expiry) =>
         TimeSpan.FromTicks(Math.Clamp(expiry.Ticks, LeaseOptions.MinTtl.Ticks, features.LongestTtl.Ticks));
 }

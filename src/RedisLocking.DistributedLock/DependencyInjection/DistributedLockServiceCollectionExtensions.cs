@@ -5,7 +5,7 @@ using RedisLocking.Core.Migration.Together;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers the providers of DistributedLock on the locks of the application.</summary>
+/// <summary>Provides extension methods that register the DistributedLock adapter.</summary>
 public static class DistributedLockServiceCollectionExtensions
 {
     private static readonly OldLibraryTypes Library = new(
@@ -17,10 +17,13 @@ public static class DistributedLockServiceCollectionExtensions
     /// <summary>
     /// Registers a <see cref="DistributedSynchronizationProvider"/> as <see cref="IDistributedLockProvider"/>,
     /// <see cref="IDistributedReaderWriterLockProvider"/>, <see cref="IDistributedUpgradeableReaderWriterLockProvider"/>
-    /// and <see cref="IDistributedSemaphoreProvider"/>. It uses the registered <see cref="ILockProvider"/>.
+    /// and <see cref="IDistributedSemaphoreProvider"/>. The adapter uses the registered <see cref="ILockProvider"/>.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="options">The options of all leases. <see cref="LeaseOptions.Ttl"/> is the <c>Expiry</c> of DistributedLock. Null uses the provider's options.</param>
+    /// <remarks>The adapter doesn't exclude processes that still use DistributedLock. For a rolling deployment, also call <see cref="TogetherWith"/>.</remarks>
+    /// <param name="services">The service collection.</param>
+    /// <param name="options">
+    /// The options for all leases, or null to use the provider's options. <see cref="LeaseOptions.Ttl"/> corresponds to DistributedLock's <c>Expiry</c>.
+    /// </param>
     public static IServiceCollection AddDistributedLockProviders(this IServiceCollection services, LeaseOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -34,13 +37,13 @@ public static class DistributedLockServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Lets the last registered <see cref="ILockProvider"/> take every lock in both RedisLocking and DistributedLock, so that servers with only one
-    /// of them are excluded too. Call it after <c>AddRedisLocking</c>, and remove it when no server uses the old library alone.
+    /// Makes the last registered <see cref="ILockProvider"/> acquire every lock in both RedisLocking and DistributedLock, so that it excludes
+    /// processes that use only one of them. Call this method after <c>AddRedisLocks</c>, and remove it when no process uses only the old library.
     /// </summary>
-    /// <param name="services">The services with the <see cref="ILockProvider"/>.</param>
+    /// <param name="services">The service collection that contains the <see cref="ILockProvider"/>.</param>
     /// <param name="old">
-    /// Creates the provider of DistributedLock that the other servers use, with the same options: <c>new RedisDistributedSynchronizationProvider(…)</c>. It is called
-    /// once, and the container disposes the result.
+    /// Creates the DistributedLock provider, such as <c>new RedisDistributedSynchronizationProvider(…)</c>, with the options that the other
+    /// application instances use. The delegate is called once, and the container disposes its result.
     /// </param>
     /// <exception cref="InvalidOperationException">No <see cref="ILockProvider"/> is registered.</exception>
     public static IServiceCollection TogetherWith(this IServiceCollection services, Func<IServiceProvider, IDistributedLockProvider> old)
@@ -56,5 +59,6 @@ public static class DistributedLockServiceCollectionExtensions
         return new DistributedSynchronizationProvider(locks, options, RedisProviders.SelectClock(locks, services));
     }
 
-    private static DistributedSynchronizationProvider GetAdapter(IServiceProvider services) => services.GetRequiredService<DistributedSynchronizationProvider>();
+    private static DistributedSynchronizationProvider GetAdapter(IServiceProvider services) =>
+        services.GetRequiredService<DistributedSynchronizationProvider>();
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Handles;
 
-/// <summary>The handle of one lease.</summary>
+/// <summary>Represents a single lease as a DistributedLock handle.</summary>
 internal sealed class LockHandle(ILockLease lease, TimeProvider time) : SynchronizationHandle(time)
 {
     protected override ILockLease Lease => lease;

@@ -4,7 +4,7 @@ using RedisLocking.Locks;
 
 namespace RedisLocking.Handles;
 
-/// <summary>The handle of a reader that can become the writer.</summary>
+/// <summary>Represents a read lock that can be upgraded to a write lock.</summary>
 internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLockUpgradeableHandle
 {
     private readonly Lock _gate = new();
@@ -13,8 +13,9 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
     private IReadWriteLease? _reader;
     private ILockLease _current;
 
-    /// <param name="upgradeable">Excludes other upgradeable readers.</param>
-    /// <param name="reader">The lease of the reader, which an upgrade replaces.</param>
+    /// <summary>Initializes a handle that owns both leases.</summary>
+    /// <param name="upgradeable">The lease on the mutex that excludes other upgradeable readers.</param>
+    /// <param name="reader">The read lease, which an upgrade replaces.</param>
     /// <param name="time">The clock that measures the TTL if the handle is never disposed.</param>
     public UpgradeableHandle(ILockLease upgradeable, IReadWriteLease reader, TimeProvider time)
         : base(time)
@@ -27,14 +28,15 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 
     protected override ILockLease Lease => _current;
 
-    // An upgrade is a new lease with a new token, but callers keep the token that they read before.
+    // An upgrade creates a new lease with a new cancellation token, but callers continue to use the one that they obtained before the upgrade.
     protected override CancellationToken Lost => _lost.Token;
 
     public ValueTask<bool> TryUpgradeToWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         Acquisition.ThrowIfOutOfRange(timeout);
         ObjectDisposedException.ThrowIf(IsEnded, this);
-        var reader = Volatile.Read(ref _reader) ?? throw new InvalidOperationException($"The handle of lock '{_current.Name}' already is the writer's.");
+        var reader = Volatile.Read(ref _reader)
+            ?? throw new InvalidOperationException($"The handle of lock '{_current.Name}' has already been upgraded to a write lock.");
         return UpgradeAsync(reader, timeout, cancellationToken);
     }
 
@@ -61,7 +63,8 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 
     private async ValueTask<bool> UpgradeAsync(IReadWriteLease reader, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (await reader.TryUpgradeAsync(timeout, cancellationToken).ConfigureAwait(false) is not { } writer)
+        var writer = await reader.TryUpgradeAsync(timeout, cancellationToken).ConfigureAwait(false);
+        if (writer is null)
             return false;
 
         bool isEnded;
@@ -74,7 +77,7 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 
         if (isEnded)
         {
-            // The handle was disposed during the upgrade, and may have released only the reader's lease.
+            // The handle was disposed during the upgrade, and the disposal might have released only the read lease.
             await writer.DisposeAsync().ConfigureAwait(false);
             ObjectDisposedException.ThrowIf(isEnded, this);
         }

@@ -4,12 +4,12 @@ using RedisLocking.Handles;
 
 namespace RedisLocking.Locks;
 
-/// <summary>Acquires a lock with the timeouts and exceptions that DistributedLock documents.</summary>
+/// <summary>Acquires locks with the timeout and exception behavior that DistributedLock documents.</summary>
 internal static class Acquisition
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
 
-    /// <summary>Returns null if another caller holds the lock for all of the timeout.</summary>
+    /// <summary>Acquires the lock, or returns null if it's still held when the timeout elapses.</summary>
     /// <exception cref="DeadlockException">The async flow already holds the lock, so it would wait for itself.</exception>
     public static ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
         IDistributedLock one, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
@@ -18,11 +18,11 @@ internal static class Acquisition
         return HandleAsync(one, time, timeout, cancellationToken);
     }
 
-    /// <summary>Throws a <see cref="TimeoutException"/> if another caller holds the lock for all of the timeout.</summary>
-    /// <param name="one">The lock.</param>
+    /// <summary>Acquires the lock, or throws <see cref="TimeoutException"/> if it's still held when the timeout elapses.</summary>
+    /// <param name="one">The lock to acquire.</param>
     /// <param name="time">The clock that measures the TTL of a handle that is never disposed.</param>
-    /// <param name="timeout">Null waits until the lock is free.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="timeout">The maximum time to wait, or null to wait indefinitely.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
     /// <exception cref="DeadlockException">The async flow already holds the lock, so it would wait for itself.</exception>
     public static ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
         IDistributedLock one, TimeProvider time, TimeSpan? timeout, CancellationToken cancellationToken)
@@ -32,15 +32,16 @@ internal static class Acquisition
         return HandleOrThrowAsync(one, time, wait, cancellationToken);
     }
 
-    /// <summary>The exception for a wait that has ended without the lock. Only a deadlock ends a wait without a timeout.</summary>
+    /// <summary>Creates the exception for a failed wait. A wait with an infinite timeout can fail only because of a deadlock.</summary>
     public static Exception NotAcquired(LockName name, TimeSpan timeout) => timeout == Timeout.InfiniteTimeSpan
-        ? new DeadlockException($"This caller and a holder of lock '{name}' would wait for each other.")
-        : new TimeoutException($"Lock '{name}' was held by somebody else for all of the timeout of {timeout.TotalSeconds:0.###} s.");
+        ? new DeadlockException($"Cannot acquire lock '{name}' because this caller and a holder of the lock would wait for each other.")
+        : new TimeoutException($"Timed out after {timeout.TotalSeconds:0.###} s while waiting for lock '{name}', which is held by another caller.");
 
     public static void ThrowIfOutOfRange(TimeSpan timeout)
     {
-        if ((timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan) || timeout > Longest)
-            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be 0 to 2,147,483,647 ms, or Timeout.InfiniteTimeSpan.");
+        var isNegative = timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan;
+        if (isNegative || timeout > Longest)
+            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be between 0 and 2,147,483,647 ms, or Timeout.InfiniteTimeSpan.");
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -49,7 +50,8 @@ internal static class Acquisition
     {
         try
         {
-            return await one.TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false) is { } lease ? new LockHandle(lease, time) : null;
+            var lease = await one.TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+            return lease is null ? null : new LockHandle(lease, time);
         }
         catch (LockHeldByFlowException held)
         {
@@ -63,7 +65,8 @@ internal static class Acquisition
     {
         try
         {
-            return new LockHandle(await one.AcquireAsync(timeout, cancellationToken).ConfigureAwait(false), time);
+            var lease = await one.AcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+            return new LockHandle(lease, time);
         }
         catch (Exception deadlock) when (deadlock is LockHeldByFlowException or LockDeadlockException { IsVictim: true })
         {

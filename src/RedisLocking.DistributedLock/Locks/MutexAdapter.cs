@@ -5,7 +5,7 @@ using MedallionLock = Medallion.Threading.IDistributedLock;
 
 namespace RedisLocking.Locks;
 
-/// <summary>A lock with one holder at a time.</summary>
+/// <summary>Represents a mutex as a DistributedLock lock.</summary>
 internal sealed class MutexAdapter(IDistributedLock mutex, TimeProvider time) : MedallionLock
 {
     public string Name => OldNames.TextOf(mutex.Name);

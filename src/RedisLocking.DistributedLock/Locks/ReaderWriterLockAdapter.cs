@@ -6,14 +6,13 @@ using RedisLocking.Handles;
 
 namespace RedisLocking.Locks;
 
-/// <summary>A lock for readers and writers. One reader at a time can be upgradeable.</summary>
+/// <summary>Represents a reader-writer lock that allows one upgradeable reader at a time.</summary>
 internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWriterLock
 {
     private readonly ILockProvider _locks;
     private readonly LeaseOptions? _options;
     private readonly IDistributedLock _readers;
     private readonly IDistributedLock _writer;
-
     private readonly TimeProvider _time;
 
     public ReaderWriterLockAdapter(ILockProvider locks, LockName name, LeaseOptions? options, TimeProvider time)
@@ -27,8 +26,8 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
 
     public string Name => OldNames.TextOf(_readers.Name);
 
-    // Any reader of RedisLocking may ask for an upgrade. Upgradeable readers of DistributedLock exclude each other, so
-    // that no upgrade can fail because of another one.
+    // In RedisLocking, any reader can request an upgrade. In DistributedLock, upgradeable readers exclude each other, so that an upgrade never
+    // fails because of a competing one. This mutex provides that exclusion.
     private IDistributedLock Upgradeable => _locks.Mutex(OldNames.ToLockName(Name + "/upgradeable"), _options);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -43,7 +42,8 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         Acquisition.AcquireAsync(_writer, _time, timeout, cancellationToken);
 
-    public ValueTask<IDistributedLockUpgradeableHandle?> TryAcquireUpgradeableReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
+    public ValueTask<IDistributedLockUpgradeableHandle?> TryAcquireUpgradeableReadLockAsync(
+        TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         Acquisition.ThrowIfOutOfRange(timeout);
         return AcquireUpgradeableAsync(new WaitBudget(_time, timeout), cancellationToken);
@@ -73,12 +73,13 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     public IDistributedLockUpgradeableHandle AcquireUpgradeableReadLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         BlockedThread.Wait(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken));
 
-    // The mutex comes first. A reader that waited for it would keep its holder from becoming the writer.
+    // Acquire the mutex first. A caller that held the read lock while waiting for the mutex would prevent the mutex holder from upgrading.
     private async ValueTask<IDistributedLockUpgradeableHandle?> AcquireUpgradeableAsync(WaitBudget timeout, CancellationToken cancellationToken)
     {
         try
         {
-            if (await Upgradeable.TryAcquireAsync(timeout.Whole, cancellationToken).ConfigureAwait(false) is not { } upgradeable)
+            var upgradeable = await Upgradeable.TryAcquireAsync(timeout.Whole, cancellationToken).ConfigureAwait(false);
+            if (upgradeable is null)
                 return null;
 
             IReadWriteLease? reader = null;
@@ -107,7 +108,8 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
             return (IReadWriteLease?)reader;
 
         await reader.DisposeAsync().ConfigureAwait(false);
-        throw new NotSupportedException($"A reader of lock '{_readers.Name}' cannot become the writer: {_locks.GetType().Name} has no upgrades.");
+        throw new NotSupportedException(
+            $"Cannot acquire an upgradeable read lock on '{_readers.Name}' because {_locks.GetType().Name} does not support upgrades.");
     }
 
     private async ValueTask<IDistributedLockUpgradeableHandle> OrThrowAsync(ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>

@@ -4,7 +4,7 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Locks;
 
-/// <summary>A lock that several callers can hold at a time.</summary>
+/// <summary>Represents a RedisLocking semaphore as an <see cref="IDistributedSemaphore"/>.</summary>
 internal sealed class SemaphoreAdapter(IDistributedLock semaphore, int maxCount, TimeProvider time) : IDistributedSemaphore
 {
     public string Name => OldNames.TextOf(semaphore.Name);

@@ -4,7 +4,7 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Together;
 
-/// <summary>A lock of DistributedLock, of any kind. A synchronous caller gets the synchronous methods, which need no thread of the pool.</summary>
+/// <summary>Represents a DistributedLock lock of any type. Synchronous callers use its synchronous method, to avoid depending on the thread pool.</summary>
 internal sealed class OldLock(
     Func<TimeSpan, CancellationToken, ValueTask<IDistributedSynchronizationHandle?>> tryAcquireAsync,
     Func<TimeSpan, CancellationToken, IDistributedSynchronizationHandle?> tryAcquire,
@@ -16,7 +16,9 @@ internal sealed class OldLock(
     {
         var requested = TimeProvider.System.GetTimestamp();
         var timeout = wait > Longest ? Longest : wait;
-        var handle = BlockedThread.MayBlock ? tryAcquire(timeout, cancellationToken) : await tryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+        var handle = BlockedThread.MayBlock
+            ? tryAcquire(timeout, cancellationToken)
+            : await tryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
         if (handle is null)
             return null;
         if (!RedisHandleState.IsOfRedis(handle))
@@ -28,10 +30,10 @@ internal sealed class OldLock(
         return new Hold(handle);
     }
 
-    /// <summary>A lock whose expiry is unknown. It may have none, as in a database.</summary>
+    /// <summary>Represents a held lock whose expiry is unknown, or that has no expiry, such as a database lock.</summary>
     private sealed class Hold(IDistributedSynchronizationHandle handle) : IOldHold
     {
-        // The handle does not show its token after its disposal.
+        // The cancellation token is cached because HandleLostToken throws after the handle is disposed.
         public CancellationToken Lost { get; } = handle.HandleLostToken;
 
         public bool IsHeld => !Lost.IsCancellationRequested;

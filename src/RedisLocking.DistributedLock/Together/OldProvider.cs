@@ -5,7 +5,7 @@ using RedisLocking.Core.Migration.Together;
 
 namespace RedisLocking.Together;
 
-/// <summary>DistributedLock as the application used it until now.</summary>
+/// <summary>Creates locks with the application's existing DistributedLock provider.</summary>
 internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFactory? loggerFactory) : IOldLibrary
 {
     private bool _hasWarned;
@@ -18,13 +18,13 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
 
     public IOldLock ReadLock(LockName name)
     {
-        var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(OldNames.TextOf(name));
+        var one = Provider<IDistributedReaderWriterLockProvider>("reader-writer locks").CreateReaderWriterLock(OldNames.TextOf(name));
         return new OldLock(one.TryAcquireReadLockAsync, one.TryAcquireReadLock, this);
     }
 
     public IOldLock WriteLock(LockName name)
     {
-        var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(OldNames.TextOf(name));
+        var one = Provider<IDistributedReaderWriterLockProvider>("reader-writer locks").CreateReaderWriterLock(OldNames.TextOf(name));
         return new OldLock(one.TryAcquireWriteLockAsync, one.TryAcquireWriteLock, this);
     }
 
@@ -34,7 +34,7 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
         return new OldLock(one.TryAcquireAsync, one.TryAcquire, this);
     }
 
-    // In the background, because a logger that throws must not leave the lock without a holder.
+    // Logs in the background, because an exception from the logger would leave the acquired lock without an owner.
     public void WarnOnceOfUnknownVersion(IDistributedSynchronizationHandle handle)
     {
         if (!Interlocked.Exchange(ref _hasWarned, true))
@@ -43,5 +43,5 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
 
     private T Provider<T>(string kind)
         where T : class =>
-        provider as T ?? throw new NotSupportedException($"The old {provider.GetType().Name} has no {kind}, so both libraries cannot take them together.");
+        provider as T ?? throw new NotSupportedException($"Cannot acquire {kind} in both libraries because {provider.GetType().Name} does not support them.");
 }

@@ -5,18 +5,18 @@ using Medallion.Threading;
 namespace RedisLocking.Together;
 
 /// <summary>
-/// The private state of a handle of DistributedLock.Redis. Its public members show neither the expiry nor the extensions, and
-/// a guess would either miss a loss or end a lease that is held.
+/// Represents the private state of a DistributedLock.Redis handle. The handle exposes neither its expiry nor its extensions, and an estimate
+/// would either miss a loss or report one for a lock that is still held.
 /// </summary>
-/// <param name="Expiry">How long the lock lasts after an extension.</param>
-/// <param name="Cadence">The pause between two extensions.</param>
+/// <param name="Expiry">The time for which the lock remains valid after an extension.</param>
+/// <param name="Cadence">The time between two extensions.</param>
 /// <param name="Calls">
-/// A live view of the latest call to each server that takes or extends the lock. The library only replaces the values of this
-/// dictionary, so another thread can read them. It replaces only calls that have ended.
+/// A live view of the latest acquire or extend call to each Redis server. Another thread can safely read it, because the library only replaces
+/// the values of the underlying dictionary. The library replaces a call only after it has completed.
 /// </param>
 internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IReadOnlyCollection<Task<bool>> Calls)
 {
-    // The names are constants, so that trimming keeps these members.
+    // The type names are constants, so that the trimmer preserves the reflected members.
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
     private const string Namespace = "Medallion.Threading.Redis";
     private const string Inner = $"{Namespace}.RedLock.RedLockHandle, DistributedLock.Redis";
@@ -31,18 +31,20 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
     private static readonly FieldInfo? ExpiryField = Type.GetType(Inner)?.GetField("_expiry", Private);
     private static readonly FieldInfo? CadenceField = Type.GetType(Inner)?.GetField("_extensionCadence", Private);
     private static readonly FieldInfo? CallsField = Type.GetType(Inner)?.GetField("_tryAcquireTasks", Private);
-    private static readonly PropertyInfo? AsTimeSpan = Type.GetType("Medallion.Threading.Internal.TimeoutValue, DistributedLock.Core")?.GetProperty("TimeSpan");
+    private static readonly PropertyInfo? AsTimeSpan =
+        Type.GetType("Medallion.Threading.Internal.TimeoutValue, DistributedLock.Core")?.GetProperty("TimeSpan");
 
     public static bool IsOfRedis(IDistributedSynchronizationHandle handle) => handle.GetType().Namespace == Namespace;
 
-    /// <summary>Returns null if this version of the library has other fields.</summary>
+    /// <summary>Reads the state of the handle, or returns null if this version of the library doesn't have the expected fields.</summary>
     public static RedisHandleState? Read(IDistributedSynchronizationHandle handle)
     {
         var inner = InnerFields.Select(field => Read(field, handle)).FirstOrDefault(value => value is not null);
-        return ReadTime(ExpiryField, inner) is { } expiry && ReadTime(CadenceField, inner) is { } cadence
-            && Read(CallsField, inner) is IDictionary { Values: IReadOnlyCollection<Task<bool>> { Count: > 0 } calls }
-            ? new RedisHandleState(expiry, cadence, calls)
-            : null;
+        if (ReadTime(ExpiryField, inner) is not { } expiry || ReadTime(CadenceField, inner) is not { } cadence)
+            return null;
+
+        var callsByServer = Read(CallsField, inner) as IDictionary;
+        return callsByServer?.Values is IReadOnlyCollection<Task<bool>> { Count: > 0 } calls ? new RedisHandleState(expiry, cadence, calls) : null;
     }
 
     private static object? Read(FieldInfo? field, object? owner) => field?.DeclaringType == owner?.GetType() ? field?.GetValue(owner) : null;

@@ -3,27 +3,36 @@ using RedisLocking.Core.Migration.Together;
 
 namespace RedisLocking.Together;
 
-/// <summary>A held lock of DistributedLock.Redis. It is lost if the library says so, or if no majority of its servers has extended it in time.</summary>
+/// <summary>
+/// Represents a held DistributedLock.Redis lock. The lock is lost if the library reports a loss, or if a majority of its Redis servers hasn't
+/// extended it in time.
+/// </summary>
 internal sealed class WatchedHandle : WatchedHold
 {
     private readonly IDistributedSynchronizationHandle _handle;
     private readonly IReadOnlyCollection<Task<bool>> _calls;
     private readonly Server[] _servers;
 
-    // The library extends by the system's clock. An injected one that runs ahead would end a lock that is held.
+    // The library schedules its extensions with the system clock. An injected clock that runs ahead would report a held lock as lost.
     public WatchedHandle(IDistributedSynchronizationHandle handle, RedisHandleState state)
         : base(TimeProvider.System, state.Expiry, interval: (state.Expiry - state.Cadence) / 10, lookMayBlock: false)
     {
-        (_handle, _calls) = (handle, state.Calls);
+        _handle = handle;
+        _calls = state.Calls;
         _servers = [.. _calls.Select(_ => new Server())];
         handle.HandleLostToken.UnsafeRegister(_ => Lose(), null);
     }
 
-    protected override TimeSpan? Look(TimeSpan previousLook) =>
-        _servers.Zip(_calls, (server, call) => server.Look(call, previousLook)).OrderDescending().ElementAt(_servers.Length / 2);
+    protected override TimeSpan? Look(TimeSpan previousLook)
+    {
+        // The median is the latest time since which a majority of the servers has extended the lock.
+        var extensionTimes = _servers.Zip(_calls, (server, call) => server.Look(call, previousLook));
+        return extensionTimes.OrderDescending().ElementAt(_servers.Length / 2);
+    }
 
     protected override ValueTask ReleaseCoreAsync() => OldHandles.ReleaseAsync(_handle);
 
+    /// <summary>Tracks the extensions on one Redis server.</summary>
     private sealed class Server
     {
         private Task<bool>? _call;
@@ -36,7 +45,8 @@ internal sealed class WatchedHandle : WatchedHold
             if (latest != _call)
             {
                 ReadAnswer();
-                (_call, _sent) = (latest, previousLook);
+                _call = latest;
+                _sent = previousLook;
             }
 
             ReadAnswer();

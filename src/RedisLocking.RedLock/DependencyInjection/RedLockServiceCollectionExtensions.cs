@@ -5,23 +5,25 @@ using RedLockNet;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers the factory of RedLock.net on the locks of the application.</summary>
+/// <summary>Provides extension methods that register the RedLock.net adapter.</summary>
 public static class RedLockServiceCollectionExtensions
 {
-    private static readonly OldLibraryTypes Library = new("RedLock.net", "RedLockNet.SERedis", typeof(DistributedLockFactory), [typeof(IDistributedLockFactory)]);
+    private static readonly OldLibraryTypes Library =
+        new("RedLock.net", "RedLockNet.SERedis", typeof(DistributedLockFactory), [typeof(IDistributedLockFactory)]);
 
     /// <summary>
-    /// Registers a <see cref="DistributedLockFactory"/> as <see cref="IDistributedLockFactory"/>. It uses the registered
+    /// Registers a <see cref="DistributedLockFactory"/> as <see cref="IDistributedLockFactory"/>. The adapter uses the registered
     /// <see cref="ILockProvider"/>.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
+    /// <remarks>The adapter doesn't exclude processes that still use RedLock.net. For a rolling deployment, also call <see cref="TogetherWith"/>.</remarks>
+    /// <param name="services">The service collection.</param>
     public static IServiceCollection AddRedLockFactory(this IServiceCollection services) =>
         services.AddRedLockFactory(DistributedLockFactory.AverageRetryDuration);
 
-    /// <summary>Same as <see cref="AddRedLockFactory(IServiceCollection)"/>, with another <see cref="DistributedLockFactory.DefaultWait"/>.</summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="defaultWait">How long a call without a wait waits for a held lock: 0 (one attempt) to 1 min.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="defaultWait"/> is out of its range.</exception>
+    /// <summary>Registers a <see cref="DistributedLockFactory"/> with the specified <see cref="DistributedLockFactory.DefaultWait"/>.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="defaultWait">The time that a call waits for a held lock in place of RedLock.net's retries, from zero to 1 minute.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="defaultWait"/> is negative or greater than 1 minute.</exception>
     public static IServiceCollection AddRedLockFactory(this IServiceCollection services, TimeSpan defaultWait)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -35,13 +37,13 @@ public static class RedLockServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Lets the last registered <see cref="ILockProvider"/> take every lock in both RedisLocking and RedLock.net, so that servers with only one of
-    /// them are excluded too. Call it after <c>AddRedisLocking</c>, and remove it when no server uses the old library alone.
+    /// Makes the last registered <see cref="ILockProvider"/> acquire every lock in both RedisLocking and RedLock.net, so that it excludes
+    /// processes that use only one of them. Call this method after <c>AddRedisLocks</c>, and remove it when no process uses only the old library.
     /// </summary>
-    /// <param name="services">The services with the <see cref="ILockProvider"/>.</param>
+    /// <param name="services">The service collection that contains the <see cref="ILockProvider"/>.</param>
     /// <param name="old">
-    /// Creates the factory of RedLock.net that the other servers use, with the same options: <c>RedLockFactory.Create(…)</c>. It is called
-    /// once, and the container disposes the result.
+    /// Creates the RedLock.net factory, such as <c>RedLockFactory.Create(…)</c>, with the options that the other application instances use.
+    /// The delegate is called once, and the container disposes its result.
     /// </param>
     /// <exception cref="InvalidOperationException">No <see cref="ILockProvider"/> is registered.</exception>
     public static IServiceCollection TogetherWith(this IServiceCollection services, Func<IServiceProvider, IDistributedLockFactory> old)

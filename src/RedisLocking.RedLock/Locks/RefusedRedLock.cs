@@ -3,7 +3,7 @@ using RedLockNet;
 
 namespace RedisLocking.Locks;
 
-/// <summary>What RedLock.net returns for a lock that was not acquired.</summary>
+/// <summary>Represents a failed acquisition, which RedLock.net reports as an <see cref="IRedLock"/> that isn't acquired.</summary>
 internal sealed class RefusedRedLock(LockName name, RedLockStatus why) : IRedLock
 {
     private volatile bool _isDisposed;
@@ -18,8 +18,8 @@ internal sealed class RefusedRedLock(LockName name, RedLockStatus why) : IRedLoc
 
     public RedLockInstanceSummary InstanceSummary => Status switch
     {
-        RedLockStatus.Conflicted => new RedLockInstanceSummary(0, 1, 0),
-        RedLockStatus.NoQuorum => new RedLockInstanceSummary(0, 0, 1),
+        RedLockStatus.Conflicted => new RedLockInstanceSummary(acquired: 0, conflicted: 1, error: 0),
+        RedLockStatus.NoQuorum => new RedLockInstanceSummary(acquired: 0, conflicted: 0, error: 1),
         _ => default,
     };
 

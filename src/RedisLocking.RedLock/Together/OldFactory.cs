@@ -3,7 +3,7 @@ using RedLockNet;
 
 namespace RedisLocking.Together;
 
-/// <summary>RedLock.net as the application used it until now.</summary>
+/// <summary>Creates locks with the application's existing RedLock.net factory.</summary>
 internal sealed class OldFactory(IDistributedLockFactory factory, TimeProvider time) : IOldLibrary
 {
     public IOldLock Mutex(LockName name, LeaseOptions? options) => new OldLock(factory, name, options?.Ttl ?? LeaseOptions.DefaultTtl, time);
@@ -15,5 +15,5 @@ internal sealed class OldFactory(IDistributedLockFactory factory, TimeProvider t
     public IOldLock Semaphore(LockName name, int permits) => throw HasOnlyMutexes(name);
 
     private static NotSupportedException HasOnlyMutexes(LockName name) =>
-        new($"Lock '{name}' must be a mutex while both libraries lock together, because RedLock.net has no other kind.");
+        new($"Lock '{name}' must be a mutex while TogetherWith is used, because RedLock.net supports no other lock type.");
 }

@@ -5,7 +5,7 @@ using RedLockNet;
 
 namespace RedisLocking.Together;
 
-/// <summary>A lock of RedLock.net. A synchronous caller gets the synchronous methods, which need no thread of the pool.</summary>
+/// <summary>Represents a RedLock.net lock. Synchronous callers use its synchronous methods, to avoid depending on the thread pool.</summary>
 internal sealed class OldLock(IDistributedLockFactory factory, LockName name, TimeSpan expiry, TimeProvider time) : IOldLock
 {
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(100);
@@ -24,7 +24,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
         await OldHandles.ReleaseAsync(redLock).ConfigureAwait(false);
         return status == RedLockStatus.Conflicted
             ? null
-            : throw new LockUnavailableException(name, $"RedLock.net could not take lock '{name}': its status is {status}.");
+            : throw new LockUnavailableException(name, $"RedLock.net failed to acquire lock '{name}': its status is {status}.");
     }
 
     private IRedLock Create(TimeSpan wait, CancellationToken cancellationToken)
@@ -35,7 +35,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
         }
         catch (AggregateException) when (cancellationToken.IsCancellationRequested)
         {
-            // RedLock.net waits for a delay that was cancelled.
+            // RedLock.net blocks on a delay task, so its cancellation can surface as an AggregateException.
             throw new OperationCanceledException(cancellationToken);
         }
     }

@@ -4,10 +4,10 @@ using RedLockNet;
 namespace RedisLocking.Together;
 
 /// <summary>
-/// A held lock of RedLock.net, which has no event for a loss. The lock is lost if its status says so, or if RedLock.net has
-/// not extended it for nine tenths of the expiry. RedLock.net extends it every half of the expiry.
+/// Polls a held RedLock.net lock, because RedLock.net doesn't signal a loss. The lock is lost if it's no longer acquired, or if it hasn't been
+/// extended for 90% of its expiry. RedLock.net normally extends it after half of the expiry.
 /// </summary>
-/// <remarks>The properties of RedLock.net's own class only read fields. Any other class is the application's.</remarks>
+/// <remarks>The properties of RedLock.net's own class only read fields. Any other implementation is application code, which might block.</remarks>
 internal sealed class WatchedRedLock(IRedLock redLock, TimeSpan expiry, TimeProvider time)
     : WatchedHold(time, expiry, interval: expiry / 10, lookMayBlock: redLock is not RedLockNet.SERedis.RedLock)
 {

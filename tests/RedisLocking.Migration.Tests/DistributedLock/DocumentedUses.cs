@@ -1,9 +1,9 @@
 using Medallion.Threading;
 
-// Outside of the namespace RedisLocking, as an application is.
+// Like application code, this class is outside the RedisLocking namespace.
 namespace Shop;
 
-/// <summary>Code of an application on DistributedLock: each call has the form that the documentation of DistributedLock shows.</summary>
+/// <summary>Simulates an application that uses DistributedLock. Each call has the form that the DistributedLock documentation shows.</summary>
 internal sealed class DocumentedUses(
     IDistributedLockProvider locks, IDistributedUpgradeableReaderWriterLockProvider readersAndWriters, IDistributedSemaphoreProvider semaphores)
 {
@@ -55,7 +55,7 @@ internal sealed class DocumentedUses(
     {
         using var handle = locks.CreateLock("watched").Acquire();
         if (!handle.HandleLostToken.CanBeCanceled)
-            throw new NotSupportedException("Losses would go unnoticed.");
+            throw new NotSupportedException("The handle cannot report a lost lock.");
         handle.HandleLostToken.Register(() => Done.Add("lost"));
         Done.Add("watched");
     }

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>A lock of DistributedLock on ours: what DistributedLock documents of timeouts, cancellation, loss and disposal.</summary>
+/// <summary>Tests the adapter's mutex against the timeout, cancellation, loss and disposal behavior that DistributedLock documents.</summary>
 [Tier.Unit]
 public sealed class LockTests : IDisposable
 {
@@ -50,7 +50,8 @@ public sealed class LockTests : IDisposable
 
         _time.Advance(TimeSpan.FromMilliseconds(1));
 
-        (await Should.ThrowAsync<TimeoutException>(acquiring.WithPatience())).Message.ShouldBe("Lock 'report' was held by somebody else for all of the timeout of 5 s.");
+        var exception = await Should.ThrowAsync<TimeoutException>(acquiring.WithPatience());
+        exception.Message.ShouldBe("Timed out after 5 s while waiting for lock 'report', which is held by another caller.");
     }
 
     [Fact]
@@ -150,8 +151,10 @@ public sealed class LockTests : IDisposable
         var forever = System.Threading.Timeout.InfiniteTimeSpan;
         await using var first = await HoldingFlow.StartAsync(() => _locks.Mutex("a").AcquireAsync(forever));
         await using var second = await HoldingFlow.StartAsync(() => _locks.Mutex("b").AcquireAsync(forever));
-        _ = (first.Start(() => _locks.Mutex("b").AcquireAsync(forever)), second.Start(() => _locks.Mutex("a").AcquireAsync(forever)));
-        var (adapted, ours) = (_provider.CreateLock("a").AcquireAsync(Timeout).AsTask(), _locks.Mutex("a").AcquireAsync(Timeout).AsTask());
+        _ = first.Start(() => _locks.Mutex("b").AcquireAsync(forever));
+        _ = second.Start(() => _locks.Mutex("a").AcquireAsync(forever));
+        var adapted = _provider.CreateLock("a").AcquireAsync(Timeout).AsTask();
+        var ours = _locks.Mutex("a").AcquireAsync(Timeout).AsTask();
 
         _time.Advance(Timeout);
 

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Readers, writers and the upgradeable reader of DistributedLock on our locks.</summary>
+/// <summary>Tests the read, write and upgradeable read locks of the DistributedLock adapter.</summary>
 [Tier.Unit]
 public sealed class ReaderWriterLockTests : IDisposable
 {
@@ -123,7 +123,7 @@ public sealed class ReaderWriterLockTests : IDisposable
         await _time.UntilArmedAsync();
         _time.Advance(Timeout / 2);
         other.Dispose();
-        await Eventually.BecomesTrueAsync(() => _locks.Held.Contains(new LockName("cart/upgradeable")), "the first of the locks was taken");
+        await Eventually.BecomesTrueAsync(() => _locks.Held.Contains(new LockName("cart/upgradeable")), "the mutex was acquired");
         await _time.UntilArmedAsync();
 
         _time.Advance(Timeout / 2);

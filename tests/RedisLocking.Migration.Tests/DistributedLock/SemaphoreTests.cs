@@ -29,7 +29,8 @@ public sealed class SemaphoreTests : IDisposable
     [InlineData(0)]
     [InlineData(-1)]
     public void A_number_of_places_out_of_range_is_refused_at_once(int maxCount) =>
-        Should.Throw<ArgumentOutOfRangeException>(() => new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", maxCount)).ParamName.ShouldBe("maxCount");
+        Should.Throw<ArgumentOutOfRangeException>(() => new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", maxCount))
+            .ParamName.ShouldBe("maxCount");
 
     [Fact]
     public async Task Several_locks_are_taken_together_or_not_at_all()

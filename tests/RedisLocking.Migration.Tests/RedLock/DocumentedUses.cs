@@ -1,9 +1,9 @@
 using RedLockNet;
 
-// Outside of the namespace RedisLocking, as an application is.
+// Like application code, this class is outside the RedisLocking namespace.
 namespace Store;
 
-/// <summary>Code of an application on RedLock.net: each call has the form that the documentation of RedLock.net shows.</summary>
+/// <summary>Simulates an application that uses RedLock.net. Each call has the form that the RedLock.net documentation shows.</summary>
 internal sealed class DocumentedUses(IDistributedLockFactory redlockFactory)
 {
     private readonly TimeSpan _expiry = TimeSpan.FromSeconds(30);
@@ -17,7 +17,7 @@ internal sealed class DocumentedUses(IDistributedLockFactory redlockFactory)
         await using (var redLock = await redlockFactory.CreateLockAsync(resource, _expiry))
         {
             if (redLock.IsAcquired)
-                Done.Add("at once");
+                Done.Add("without a wait");
         }
 
         await using (var redLock = await redlockFactory.CreateLockAsync(resource, _expiry, _wait, _retry))
@@ -29,7 +29,7 @@ internal sealed class DocumentedUses(IDistributedLockFactory redlockFactory)
         await using (var redLock = await redlockFactory.CreateLockAsync(resource, _expiry, _wait, _retry, cancellationToken))
         {
             if (redLock.IsAcquired)
-                Done.Add("unless cancelled");
+                Done.Add("cancelable");
         }
     }
 

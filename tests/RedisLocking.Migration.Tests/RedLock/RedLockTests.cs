@@ -4,7 +4,7 @@ using RedLockNet;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>A lock of RedLock.net on ours: what RedLock.net documents of waits, cancellation, loss and disposal.</summary>
+/// <summary>Tests the adapter against the wait, cancellation, loss and disposal behavior that RedLock.net documents.</summary>
 [Tier.Unit]
 public sealed class RedLockTests : IDisposable
 {
@@ -35,7 +35,7 @@ public sealed class RedLockTests : IDisposable
         State(held).ShouldBe((true, RedLockStatus.Acquired, "Acquired: 1, Conflicted: 0, Error: 0"));
         held.Resource.ShouldBe("report");
 
-        // The clock stands still, as in the tests of an application.
+        // The clock is frozen, as it might be in an application's tests.
         var refused = await _factory.CreateLockAsync("report", Expiry).WithPatience();
 
         State(refused).ShouldBe((false, RedLockStatus.Conflicted, "Acquired: 0, Conflicted: 1, Error: 0"));
@@ -130,7 +130,8 @@ public sealed class RedLockTests : IDisposable
     [Fact]
     public async Task Extensions_are_counted_while_the_lock_is_held()
     {
-        var (released, lost) = (await _factory.CreateLockAsync("released", Expiry), await _factory.CreateLockAsync("lost", Expiry));
+        var released = await _factory.CreateLockAsync("released", Expiry);
+        var lost = await _factory.CreateLockAsync("lost", Expiry);
         released.ExtendCount.ShouldBe(0);
         _time.Advance(Expiry / 3);
         lost.ExtendCount.ShouldBe(1);
@@ -221,7 +222,8 @@ public sealed class RedLockTests : IDisposable
     public async Task Mistakes_are_exceptions()
     {
         await Should.ThrowAsync<ArgumentNullException>(() => _factory.CreateLockAsync(null!, Expiry));
-        Should.Throw<ArgumentOutOfRangeException>(() => new DistributedLockFactory(_locks) { DefaultWait = Timeout.InfiniteTimeSpan }).Message.ShouldContain("between 0 and 1 min");
+        Should.Throw<ArgumentOutOfRangeException>(() => new DistributedLockFactory(_locks) { DefaultWait = Timeout.InfiniteTimeSpan })
+            .Message.ShouldContain("between 0 and 1 min");
         await using var reader = await _locks.ReadLock("report").AcquireAsync(TimeSpan.Zero);
         (await Should.ThrowAsync<LockUnavailableException>(() => _factory.CreateLockAsync("report", Expiry))).IsOtherKind.ShouldBeTrue();
 
@@ -230,5 +232,6 @@ public sealed class RedLockTests : IDisposable
         await Should.ThrowAsync<ObjectDisposedException>(() => _factory.CreateLockAsync("other", Expiry));
     }
 
-    private static (bool IsAcquired, RedLockStatus Status, string Summary) State(IRedLock redLock) => (redLock.IsAcquired, redLock.Status, redLock.InstanceSummary.ToString());
+    private static (bool IsAcquired, RedLockStatus Status, string Summary) State(IRedLock redLock) =>
+        (redLock.IsAcquired, redLock.Status, redLock.InstanceSummary.ToString());
 }

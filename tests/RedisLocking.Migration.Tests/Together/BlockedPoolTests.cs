@@ -4,7 +4,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>The real old libraries, which extend their locks on the thread pool.</summary>
+/// <summary>Tests <c>TogetherWith</c> with the real old libraries, which can't extend their locks while the thread pool is blocked.</summary>
 [Tier.System]
 public sealed class BlockedPoolTests
 {

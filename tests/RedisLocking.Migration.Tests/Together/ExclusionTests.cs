@@ -4,7 +4,7 @@ using RedisLocking.TestWorker.Migration;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Which servers exclude each other, with the real libraries on one Redis: all but old ones and new ones.</summary>
+/// <summary>Tests with the real libraries that all deployments exclude each other, except for the pair of old and new.</summary>
 [Tier.Redis]
 public sealed class ExclusionTests(RedisServerFixture redis)
 {
@@ -69,7 +69,7 @@ public sealed class ExclusionTests(RedisServerFixture redis)
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await both.Mutex("outage").TryAcquireAsync());
 
-        failure.Message.ShouldStartWith("The old library could not take lock 'outage': ");
+        failure.Message.ShouldStartWith("The old library failed to acquire lock 'outage': ");
         (await ours.Administration.FindAsync("outage")).ShouldBeNull();
     }
 }

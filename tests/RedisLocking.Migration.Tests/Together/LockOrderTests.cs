@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Old servers, new ones, and those with both libraries take several locks at once, in turns that a wrong order turns into a deadlock.</summary>
+/// <summary>Tests callers from different deployments that acquire multiple locks, in interleavings that would deadlock with the wrong lock order.</summary>
 [Tier.Unit]
 public sealed class LockOrderTests : IDisposable
 {
@@ -19,8 +19,8 @@ public sealed class LockOrderTests : IDisposable
         _old.Dispose();
     }
 
-    // If AllOf took all old locks first, "d" would be held here by a caller that waits for "a". The new server that has "a"
-    // waits for "c", and the holder of "c" waits for "d".
+    // If AllOf acquired all old locks first, its caller would hold "d" while waiting for "a". That would deadlock, because the holder of "a"
+    // waits for "c", and the holder of "c" requests "d".
     [Fact]
     public async Task A_joint_lock_that_waits_for_its_first_part_holds_no_other()
     {
@@ -81,7 +81,7 @@ public sealed class LockOrderTests : IDisposable
         Should.Throw<ArgumentException>(() => _both.AllOf("a", "a")).Message.ShouldContain("occurs twice");
     }
 
-    // The next waiter for our lock tries the old one at once. If the old one were still held, this waiter would be refused.
+    // The next holder of the RedisLocking lock immediately tries the old lock, and would find it held if it were released last.
     [Fact]
     public async Task The_old_lock_is_free_before_ours()
     {

@@ -6,7 +6,7 @@ using RedisLocking.TestWorker.Migration;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Processes under load change from the old library to both, to RedisLocking, and back, one after the other.</summary>
+/// <summary>Replaces processes one at a time under load: from the old library to both libraries, then to RedisLocking, and back.</summary>
 [Tier.System]
 public sealed class RollingChangeTests : IAsyncDisposable
 {
@@ -41,7 +41,7 @@ public sealed class RollingChangeTests : IAsyncDisposable
         await NothingIsLockedAsync(redis);
     }
 
-    // Shows that the test above would find a second holder.
+    // Verifies that the previous test can detect a second holder.
     [Fact]
     public async Task Without_the_step_between_old_and_new_servers_hold_one_lock_together()
     {
@@ -59,7 +59,7 @@ public sealed class RollingChangeTests : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Returns when the server had some more locks. False if it has failed.</summary>
+    /// <summary>Waits until the process has completed more rounds of locking. Returns false if it has failed.</summary>
     private static async Task<bool> WorksAsync(WorkerProcess server)
     {
         try
@@ -68,7 +68,7 @@ public sealed class RollingChangeTests : IAsyncDisposable
         }
         catch (IOException)
         {
-            return false; // The process has ended.
+            return false; // The process has exited.
         }
 
         return await server.NextLineOrEndAsync() == "worked";

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>Providers of different packages, and those that they wrap, keep their leases in one list for each flow.</summary>
+/// <summary>Tests that all providers, including wrapped ones, can share one list of leases for each async flow.</summary>
 [Tier.Unit]
 public sealed class SharedFlowTests : IDisposable
 {
@@ -35,7 +35,7 @@ public sealed class SharedFlowTests : IDisposable
         Should.Throw<LockHeldByFlowException>(() => _memory.Mutex("a").AcquireAsync(Forever).AsTask());
     }
 
-    // Each request passes three providers. If each added an entry, the flow would forget its 63rd lease.
+    // Each request passes through three providers. If each of them added an entry, the flow's list would overflow and omit the 63rd lease.
     [Fact]
     public async Task A_wrapped_lease_counts_once_towards_the_leases_that_a_flow_remembers()
     {

@@ -4,8 +4,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>
-/// A provider that takes each lock in both libraries. Here the old library is a second set of test locks, so that a test
-/// can hold, lose and fail the locks of each.
+/// Tests the provider that acquires each lock in both libraries. A second <see cref="TestLocks"/> simulates the old library, so that a test can
+/// hold, lose and fail the locks of either library.
 /// </summary>
 [Tier.Unit]
 public sealed class TogetherTests : IDisposable
@@ -67,7 +67,7 @@ public sealed class TogetherTests : IDisposable
         await _time.UntilArmedAsync();
         _time.Advance(Wait / 2);
         ours.Dispose();
-        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "our lock was taken");
+        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "the RedisLocking lock was acquired");
         await _time.UntilArmedAsync();
 
         _time.Advance(Wait / 2);
@@ -82,7 +82,7 @@ public sealed class TogetherTests : IDisposable
         using var cancellation = new CancellationTokenSource();
         using var old = _old.Hold("a");
         var acquiring = _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan, cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "our lock was taken");
+        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "the RedisLocking lock was acquired");
 
         await cancellation.CancelAsync();
 
@@ -95,9 +95,10 @@ public sealed class TogetherTests : IDisposable
     {
         var old = _old.Hold("a");
         var acquiring = _both.Mutex("a", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
-        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "our lock was taken");
+        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "the RedisLocking lock was acquired");
         _time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.BecomesTrueAsync(() => _ours.History.Count(happened => happened.Kind == LockEventKind.Acquired) == 2, "our lock was taken again");
+        await Eventually.BecomesTrueAsync(
+            () => _ours.History.Count(happened => happened.Kind == LockEventKind.Acquired) == 2, "the RedisLocking lock was acquired again");
 
         old.Dispose();
 
@@ -190,7 +191,8 @@ public sealed class TogetherTests : IDisposable
         }
 
         var readers = new DistributedSynchronizationProvider(_both).CreateUpgradeableReaderWriterLock("b");
-        (await Should.ThrowAsync<NotSupportedException>(async () => await readers.AcquireUpgradeableReadLockAsync())).Message.ShouldContain("cannot become the writer");
+        var exception = await Should.ThrowAsync<NotSupportedException>(async () => await readers.AcquireUpgradeableReadLockAsync());
+        exception.Message.ShouldContain("does not support upgrades");
         NothingIsHeld();
     }
 

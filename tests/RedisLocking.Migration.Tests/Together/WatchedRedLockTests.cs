@@ -5,7 +5,7 @@ using RedLockNet;
 
 namespace RedisLocking.Migration.Tests;
 
-/// <summary>RedLock.net has no event for a loss, so the lease of both libraries watches its lock.</summary>
+/// <summary>Tests how a <c>TogetherWith</c> lease polls its RedLock.net lock, which doesn't signal a loss.</summary>
 [Tier.Unit]
 public sealed class WatchedRedLockTests : IDisposable
 {
@@ -67,7 +67,8 @@ public sealed class WatchedRedLockTests : IDisposable
     [Fact]
     public async Task A_lock_whose_properties_block_is_lost_by_the_clock()
     {
-        var (blocked, unblock) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
+        var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var unblock = new TaskCompletionSource();
         await using var lease = await _lock.AcquireAsync(TimeSpan.Zero);
         var lost = lease.Lost;
         _old.OnRead = () =>
@@ -123,7 +124,7 @@ public sealed class WatchedRedLockTests : IDisposable
         await using (await _ours.TogetherWith(_old, _time, log).Mutex("a").AcquireAsync(TimeSpan.Zero))
             _old.FailsToRelease = true;
 
-        log.Lines.ShouldHaveSingleItem().ShouldBe("The old library could not release lock 'a', which ends by its expiry there: no connection");
+        log.Lines.ShouldHaveSingleItem().ShouldBe("The old library failed to release lock 'a', so it remains held there until it expires: no connection");
         _ours.Held.ShouldBeEmpty();
     }
 
@@ -131,7 +132,7 @@ public sealed class WatchedRedLockTests : IDisposable
     public void Other_kinds_of_locks_are_refused() =>
         Should.Throw<NotSupportedException>(() => _ours.TogetherWith(_old).ReadLock("a")).Message.ShouldContain("must be a mutex");
 
-    /// <summary>A factory whose only lock is as the test says.</summary>
+    /// <summary>Represents both a factory and its only lock, whose state the test controls.</summary>
     private sealed class StubFactory : IDistributedLockFactory, IRedLock
     {
         public string Resource => "a";
@@ -161,9 +162,11 @@ public sealed class WatchedRedLockTests : IDisposable
 
         public Task<IRedLock> CreateLockAsync(string resource, TimeSpan expiryTime) => Task.FromResult<IRedLock>(this);
 
-        public IRedLock CreateLock(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) => this;
+        public IRedLock CreateLock(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) =>
+            this;
 
-        public Task<IRedLock> CreateLockAsync(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) =>
+        public Task<IRedLock> CreateLockAsync(
+            string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) =>
             Task.FromResult<IRedLock>(this);
 
         public void Dispose() => Status = FailsToRelease ? throw new IOException("no connection") : RedLockStatus.Unlocked;

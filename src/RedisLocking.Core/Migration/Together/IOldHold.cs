@@ -1,14 +1,14 @@
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>A held lock of the old library.</summary>
+/// <summary>Represents a lock that is held in the old library.</summary>
 internal interface IOldHold
 {
-    /// <summary>Cancelled when the lock is lost, or is about to expire.</summary>
+    /// <summary>Gets a cancellation token that is canceled when the lock is lost or is about to expire.</summary>
     CancellationToken Lost { get; }
 
-    /// <summary>Whether the lock is held, as far as is known now. Calls no code of the library.</summary>
+    /// <summary>Gets whether the lock is currently believed to be held. Doesn't call the old library.</summary>
     bool IsHeld { get; }
 
-    /// <summary>Releases the lock. Any exception of the library may pass.</summary>
+    /// <summary>Releases the lock. Exceptions from the old library are propagated.</summary>
     ValueTask ReleaseAsync();
 }

@@ -1,7 +1,7 @@
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>The lock library that the application leaves, through its public interface.</summary>
-/// <remarks>A method throws <see cref="NotSupportedException"/> if the library has no such kind of lock.</remarks>
+/// <summary>Represents the lock library that the application is migrating from.</summary>
+/// <remarks>A method throws <see cref="NotSupportedException"/> if the library doesn't support that lock type.</remarks>
 internal interface IOldLibrary
 {
     IOldLock Mutex(LockName name, LeaseOptions? options);

@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>A lock of the old library.</summary>
+/// <summary>Represents a lock in the old library.</summary>
 internal interface IOldLock
 {
-    /// <summary>Takes the lock. Returns null if another caller holds it for all of the wait. Any exception of the library may pass.</summary>
+    /// <summary>Acquires the lock, or returns null if it's still held when the wait times out. Exceptions from the old library are propagated.</summary>
     ValueTask<IOldHold?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken);
 }

@@ -2,10 +2,10 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>The objects for held locks of the old libraries.</summary>
+/// <summary>Releases the lock handles of the old libraries.</summary>
 internal static class OldHandles
 {
-    /// <summary>Disposes the handle. A synchronous caller gets the synchronous method, which needs no thread of the pool.</summary>
+    /// <summary>Disposes the handle. For a synchronous caller, uses the synchronous method to avoid depending on the thread pool.</summary>
     public static ValueTask ReleaseAsync<THandle>(THandle handle)
         where THandle : IDisposable, IAsyncDisposable
     {

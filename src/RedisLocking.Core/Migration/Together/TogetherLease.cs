@@ -5,7 +5,7 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>A lock that is held in both libraries. It is lost as soon as one of them loses it.</summary>
+/// <summary>Represents a lock that is held in both libraries. The lease is lost as soon as either library loses its lock.</summary>
 internal sealed class TogetherLease : LockLease
 {
     private readonly ILockLease _ours;
@@ -32,7 +32,7 @@ internal sealed class TogetherLease : LockLease
 
     public override FlowRules Rules => _provider.Rules;
 
-    /// <summary>The lease of RedisLocking.</summary>
+    /// <summary>Gets the RedisLocking lease.</summary>
     public ILockLease Ours => _ours;
 
     protected override string WhyLost => _ours.Lost.IsCancellationRequested ? "RedisLocking lost it" : "the old library lost it";
@@ -46,7 +46,7 @@ internal sealed class TogetherLease : LockLease
     }
 
     public static NotSupportedException CannotBeDetached(LockName name) =>
-        new($"The lease of lock '{name}' cannot be detached, because the old library holds the lock too.");
+        new($"Cannot detach the lease on lock '{name}' because the old library also holds the lock. Remove TogetherWith before you use detached leases.");
 
     protected override bool IsExpired() => _ours.Lost.IsCancellationRequested || !_old.IsHeld;
 
@@ -54,15 +54,15 @@ internal sealed class TogetherLease : LockLease
 
     protected override void BeginRelease(TaskCompletionSource<bool> answer) => _ = ReleaseBothAsync(answer);
 
-    // A holder that hangs must not keep the old lock after its MaxHold, or after an administrator took the lock away.
-    // The old library and the logger may block, so they do not run on the thread that signals losses.
+    // A holder that hangs must not keep the old lock after its MaxHold has elapsed or an administrator has revoked its lease.
+    // The old library and the logger can block, so the release doesn't run on the thread that signals the loss.
     protected override void OnEnded(bool lost)
     {
         if (lost && _ours.Lost.IsCancellationRequested)
             _ = Task.Run(() => _oldRelease.Value);
     }
 
-    // The old lock is released first, so that the next waiter for ours finds it free.
+    // Release the old lock first, so that it's available to the next caller that acquires the RedisLocking lock.
     private async Task ReleaseBothAsync(TaskCompletionSource<bool> answer)
     {
         var wasHeld = _old.IsHeld;
@@ -71,9 +71,13 @@ internal sealed class TogetherLease : LockLease
         {
             var wasOurs = await BlockedThread.Relay(_ours.ReleaseAsync().AsTask()).ConfigureAwait(false);
             if (failure is null)
+            {
                 answer.SetResult(wasOurs && wasHeld);
-            else
-                answer.SetException(new LockUnavailableException(Name, $"The old library could not release lock '{Name}', which ends by its expiry there: {failure.Message}", failure));
+                return;
+            }
+
+            var message = $"The old library failed to release lock '{Name}', so it remains held there until it expires: {failure.Message}";
+            answer.SetException(new LockUnavailableException(Name, message, failure));
         }
         catch (LockUnavailableException unavailable)
         {

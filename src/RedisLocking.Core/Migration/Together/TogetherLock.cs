@@ -4,7 +4,7 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>One lock in both libraries.</summary>
+/// <summary>Represents a lock that is acquired first in RedisLocking and then in the old library.</summary>
 internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isSemaphore, TogetherProvider provider) : DistributedLock(ours.Name)
 {
     public bool IsOf(TogetherProvider other) => provider == other;
@@ -41,8 +41,11 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
 
             if (hold is not null)
                 return TogetherLease.Start(lease, hold, provider);
+
+            // Start over if the RedisLocking lease was lost during the wait for the old lock, for example because of its MaxHold.
             if (lease.Lost.IsCancellationRequested && budget.Left != TimeSpan.Zero)
-                continue; // Ours ended while this caller waited for the old one, for example by its MaxHold.
+                continue;
+
             return onConflict == OnConflict.ReturnNull ? null : throw new LockConflictException(Name, wait);
         }
     }
@@ -50,7 +53,7 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
     protected override ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken) =>
         throw TogetherLease.CannotBeDetached(Name);
 
-    /// <summary>Returns null if another caller holds the lock for all of the wait, or if <paramref name="lease"/> is lost meanwhile.</summary>
+    /// <summary>Acquires the old lock. Returns null if the wait times out, or if <paramref name="lease"/> is lost during the wait.</summary>
     private async ValueTask<IOldHold?> AcquireOldAsync(ILockLease lease, TimeSpan wait, CancellationToken cancellationToken)
     {
         using var either = wait == TimeSpan.Zero ? null : CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
@@ -68,7 +71,7 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
         }
         catch (Exception failure) when (failure is not LockException)
         {
-            throw new LockUnavailableException(Name, $"The old library could not take lock '{Name}': {failure.Message}", failure);
+            throw new LockUnavailableException(Name, $"The old library failed to acquire lock '{Name}': {failure.Message}", failure);
         }
     }
 }

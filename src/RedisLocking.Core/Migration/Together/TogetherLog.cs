@@ -2,14 +2,18 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>The log messages of locks that are taken in two libraries. The ids are stable.</summary>
+/// <summary>Defines the log messages for locks that are acquired in two libraries. The event IDs are stable.</summary>
 internal static partial class TogetherLog
 {
     public const string Category = "RedisLocking.Together";
 
-    [LoggerMessage(1, LogLevel.Warning, "The old library could not release lock '{Lock}', which ends by its expiry there: {Cause}")]
+    [LoggerMessage(1, LogLevel.Warning, "The old library failed to release lock '{Lock}', so it remains held there until it expires: {Cause}")]
     public static partial void OldReleaseFailed(this ILogger logger, LockName @lock, string cause);
 
-    [LoggerMessage(2, LogLevel.Warning, "The expiry of a lock cannot be read from {Library}. While the thread pool is blocked, its locks can expire before their holders are told")]
+    [LoggerMessage(
+        2,
+        LogLevel.Warning,
+        "Cannot read the expiry of a lock from {Library}. If the thread pool is blocked, its locks can expire before their holders are notified. "
+        + "Use version 1.1.1 of DistributedLock.Redis to avoid this")]
     public static partial void CannotWatch(this ILogger logger, string? library);
 }

@@ -6,19 +6,17 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>
-/// Takes every lock in RedisLocking and in the old library, so that processes with only one of them are excluded too.
+/// Acquires every lock in both RedisLocking and the old library, so that it excludes processes that use only one of them.
 /// </summary>
 /// <remarks>
 /// <para>
-/// All processes take the locks in one order: by name, and under one name first ours and then the old one. A process that
-/// has only one of the libraries takes a part of them in the same order. So no ring of waiting processes can form, also
-/// while some of them are replaced.
+/// All processes acquire locks in the same order: by name, and for each name first in RedisLocking and then in the old library. A process that
+/// uses only one library acquires a subset of these locks in the same order. Processes therefore can't deadlock, even during a rolling deployment.
 /// </para>
 /// <para>
-/// Ours comes first because its waiters stand in a queue. Only the first of them, of all processes, tries the old lock,
-/// which has no queue.
+/// The RedisLocking lock comes first because it has a queue. Only the caller that holds it polls the old lock, which has no queue.
 /// </para>
-/// <para>Elections, sessions, detached leases and MinHold have no counterpart in the old libraries, so they are refused.</para>
+/// <para>Elections, sessions, detached leases and MinHold aren't supported, because the old libraries have no equivalent.</para>
 /// </remarks>
 internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider, IServiceProvider
 {
@@ -56,10 +54,11 @@ internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, Time
         return locks;
     }
 
-    // The lock of both libraries applies ShareHeld.
+    // ShareHeld is removed from the inner lock's options, because the TogetherLock implements it.
     private static LeaseOptions? ForOurs(LockName name, LeaseOptions? options) => options switch
     {
-        { MinHold.Ticks: > 0 } => throw new NotSupportedException($"Lock '{name}' cannot have a MinHold while the old library takes it too, because that library frees it at its release. Set MinHold when the migration has ended."),
+        { MinHold.Ticks: > 0 } => throw new NotSupportedException(
+            $"Cannot use MinHold for lock '{name}' because the old library releases its lock immediately. Remove TogetherWith before you set MinHold."),
         { ShareHeld: true } => options with { ShareHeld = false },
         _ => options,
     };

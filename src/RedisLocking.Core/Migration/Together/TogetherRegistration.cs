@@ -4,22 +4,23 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Migration.Together;
 
-/// <summary>Puts a <see cref="TogetherProvider"/> in the place of the application's <see cref="ILockProvider"/>.</summary>
+/// <summary>Replaces the application's <see cref="ILockProvider"/> registration with a <see cref="TogetherProvider"/>.</summary>
 internal static class TogetherRegistration
 {
-    /// <param name="services">The services, with the registration that is replaced as the last <see cref="ILockProvider"/>.</param>
-    /// <param name="createOld">Creates the provider of the old library. The container disposes it.</param>
-    /// <param name="combine">Creates the provider that takes both locks.</param>
+    /// <summary>Wraps the last registered <see cref="ILockProvider"/>, and keeps its service key.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="createOld">Creates the old library's provider, which the container disposes.</param>
+    /// <param name="combine">Creates the provider that acquires both locks.</param>
     /// <exception cref="InvalidOperationException">No <see cref="ILockProvider"/> is registered.</exception>
     public static IServiceCollection Replace<TOld>(
         IServiceCollection services, Func<IServiceProvider, TOld> createOld, Func<ILockProvider, TOld, TimeProvider?, ILoggerFactory?, ILockProvider> combine)
         where TOld : class
     {
         var ours = Last<ILockProvider>(services, _ => true)
-            ?? throw new InvalidOperationException($"No {nameof(ILockProvider)} is registered. Call TogetherWith after AddRedisLocking.");
+            ?? throw new InvalidOperationException($"No {nameof(ILockProvider)} is registered. Call TogetherWith after AddRedisLocks.");
         var key = ours.ServiceKey;
 
-        // No other code has this key, so only the new registration finds the services below.
+        // The inner services use a private key, so that only the registrations in this class can resolve them.
         var inside = new InnerServiceKey();
         services.Remove(ours);
         services.Add(WithKey(ours, inside));
@@ -40,14 +41,14 @@ internal static class TogetherRegistration
     /// <summary>Returns whether <see cref="Replace"/> was called for the services.</summary>
     public static bool IsIn(IServiceCollection services) => services.Any(service => service.ServiceKey is InnerServiceKey);
 
-    /// <summary>A service that belongs to the provider that was replaced, and gets it from the container, still gets that one.</summary>
+    /// <summary>Changes the factory of a service that depends on the replaced provider, so that it continues to receive that provider.</summary>
     private static void KeepInside<T>(IServiceCollection services, object? key, object inside)
         where T : class
     {
         if (Last<T>(services, one => Equals(one.ServiceKey, key) && FactoryOf(one) is not null) is not { } service)
             return;
 
-        // It keeps its position, so that a later registration of the application still wins.
+        // Replace the descriptor in place, so that a later registration by the application still takes precedence.
         services[services.IndexOf(service)] = Singleton(key, provider => (T)FactoryOf(service)!(new ServicesInside(provider, key, inside)));
     }
 
@@ -62,9 +63,13 @@ internal static class TogetherRegistration
     {
         if (FactoryOf(one) is { } factory)
             return new ServiceDescriptor(one.ServiceType, key, (provider, _) => factory(provider), one.Lifetime);
-        return (one.IsKeyedService ? one.KeyedImplementationInstance : one.ImplementationInstance) is { } instance
-            ? new ServiceDescriptor(one.ServiceType, key, instance)
-            : new ServiceDescriptor(one.ServiceType, key, (one.IsKeyedService ? one.KeyedImplementationType : one.ImplementationType)!, one.Lifetime);
+
+        var instance = one.IsKeyedService ? one.KeyedImplementationInstance : one.ImplementationInstance;
+        if (instance is not null)
+            return new ServiceDescriptor(one.ServiceType, key, instance);
+
+        var implementationType = one.IsKeyedService ? one.KeyedImplementationType : one.ImplementationType;
+        return new ServiceDescriptor(one.ServiceType, key, implementationType!, one.Lifetime);
     }
 
     private static Func<IServiceProvider, object>? FactoryOf(ServiceDescriptor one)
@@ -76,7 +81,7 @@ internal static class TogetherRegistration
 
     private sealed class InnerServiceKey;
 
-    /// <summary>The services as they were before the replacement.</summary>
+    /// <summary>Resolves <see cref="ILockProvider"/> to the replaced provider, and all other services as usual.</summary>
     private sealed class ServicesInside(IServiceProvider services, object? key, object inside) : IKeyedServiceProvider
     {
         public object? GetService(Type serviceType) =>
@@ -84,7 +89,10 @@ internal static class TogetherRegistration
 
         public object? GetKeyedService(Type serviceType, object? serviceKey) => GetRequiredKeyedService(serviceType, serviceKey);
 
-        public object GetRequiredKeyedService(Type serviceType, object? serviceKey) =>
-            services.GetRequiredKeyedService(serviceType, serviceType == typeof(ILockProvider) && Equals(serviceKey, key) ? inside : serviceKey);
+        public object GetRequiredKeyedService(Type serviceType, object? serviceKey)
+        {
+            var isReplacedProvider = serviceType == typeof(ILockProvider) && Equals(serviceKey, key);
+            return services.GetRequiredKeyedService(serviceType, isReplacedProvider ? inside : serviceKey);
+        }
     }
 }

@@ -4,10 +4,10 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>
-/// A held lock of an old library that expires unless the library extends it. The old libraries need the thread pool to extend a
-/// lock and to notice its loss. This class looks for extensions, and signals the loss by the clock, without the pool.
+/// Represents a held lock that expires unless the old library extends it. The old libraries need the thread pool to extend a lock and to detect
+/// its loss. This class polls for extensions, and signals the loss when a deadline passes, without depending on the thread pool.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "A source without a timer has nothing to dispose, and holders may still use its token.")]
+[SuppressMessage("Design", "CA1001", Justification = "The cancellation source has no timer to dispose, and holders might still use its token.")]
 internal abstract class WatchedHold : IOldHold
 {
     private readonly Lock _gate = new();
@@ -21,13 +21,16 @@ internal abstract class WatchedHold : IOldHold
     private TimeSpan _deadline;
     private bool _hasEnded;
 
+    /// <summary>Initializes the hold. Call <see cref="Start"/> to start polling.</summary>
     /// <param name="time">The clock.</param>
-    /// <param name="expiry">How long the lock lasts after an extension.</param>
-    /// <param name="interval">The time between two looks. The lock counts as lost this long before it can expire.</param>
-    /// <param name="lookMayBlock">Whether <see cref="Look"/> calls unknown code. It then runs on the thread pool.</param>
+    /// <param name="expiry">The time for which the lock remains valid after an extension.</param>
+    /// <param name="interval">The polling interval. It's also the safety margin: the lock is considered lost this long before it can expire.</param>
+    /// <param name="lookMayBlock">Whether <see cref="Look"/> calls application code, in which case it runs on the thread pool.</param>
     protected WatchedHold(TimeProvider time, TimeSpan expiry, TimeSpan interval, bool lookMayBlock)
     {
-        (_time, _validity, _interval) = (time, expiry - interval, interval);
+        _time = time;
+        _validity = expiry - interval;
+        _interval = interval;
         _deadlineTimer = ThreadTimer.Create(time, _ => OnDeadline(), null);
         _lookTimer = lookMayBlock
             ? time.CreateTimer(_ => OnLook(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
@@ -47,11 +50,11 @@ internal abstract class WatchedHold : IOldHold
 
     private TimeSpan Now => _time.GetElapsedTime(0);
 
-    /// <summary>Starts the watch, and returns this hold.</summary>
-    /// <param name="requested">The timestamp at which the library was asked for the lock.</param>
+    /// <summary>Starts polling, and returns this hold.</summary>
+    /// <param name="requested">The timestamp at which the lock was requested from the old library.</param>
     public IOldHold Start(long requested)
     {
-        // The libraries do not say when they sent the last attempt of a wait. It is assumed to be one interval old at most.
+        // The libraries don't report when they sent the successful attempt of a wait. Assume that it was at most one interval ago.
         var age = _time.GetElapsedTime(requested);
         lock (_gate)
         {
@@ -70,8 +73,8 @@ internal abstract class WatchedHold : IOldHold
         return ReleaseCoreAsync();
     }
 
-    /// <summary>Returns a time from which the lock lasts for its expiry, or null if it has found none. Calls do not overlap.</summary>
-    /// <param name="previousLook">An extension that this call is the first to see began after this time.</param>
+    /// <summary>Returns the earliest time at which the latest extension can have started, or null if none was found. Calls never overlap.</summary>
+    /// <param name="previousLook">The time of the previous poll. An extension that this poll detects first started after that time.</param>
     protected abstract TimeSpan? Look(TimeSpan previousLook);
 
     protected abstract ValueTask ReleaseCoreAsync();
@@ -99,7 +102,8 @@ internal abstract class WatchedHold : IOldHold
     {
         lock (_gate)
         {
-            if (_deadline - Now is { Ticks: > 0 } left)
+            var left = _deadline - Now;
+            if (left > TimeSpan.Zero)
             {
                 Arm_NeedsGate(_deadlineTimer, left);
                 return;

@@ -9,17 +9,19 @@ using static RedisLocking.TestWorker.Migration.StarvedCase;
 namespace RedisLocking.TestWorker.Migration;
 
 /// <summary>
-/// Work items call the synchronous methods of the adapters. The thread pool cannot grow, and each thread that has no caller is blocked.
-/// Says ready, then <c>CASE: ok</c> or the first error for each case, and ends.
+/// Calls the adapters' synchronous methods from thread pool work items, while the pool can't grow and all its other threads are blocked.
+/// Writes "ready", then <c>CASE: ok</c> or the first error for each case, and exits.
 /// </summary>
 internal static class BlockingCallers
 {
     private const int Callers = 200;
 
-    /// <param name="redis">HOST:PORT. Several, separated by spaces, for a quorum.</param>
+    /// <summary>Runs the cases of one setup.</summary>
+    /// <param name="redis">The address as HOST:PORT. For a quorum, multiple addresses that are separated by spaces.</param>
     /// <param name="setUp">
-    /// <c>own</c>, <c>traced</c>, <c>background</c>, <c>mixed</c>, <c>quorum</c>: the provider makes its clients. <c>dedicated</c>,
-    /// <c>together</c>: it is given one with threads of its own. <c>given</c>: it is given one without. <c>memory</c>: no Redis.
+    /// With <c>own</c>, <c>traced</c>, <c>background</c>, <c>mixed</c> or <c>quorum</c>, the provider creates its Redis clients. With
+    /// <c>dedicated</c> or <c>together</c>, it receives a client that has dedicated threads. With <c>given</c>, it receives a client that
+    /// uses the thread pool. With <c>memory</c>, the locks are in memory.
     /// </param>
     public static void Run(string redis, string setUp)
     {
@@ -34,14 +36,16 @@ internal static class BlockingCallers
         switch (setUp)
         {
             case "own" or "traced" or "background":
-                (options.ConnectionString, options.ReleaseInBackground) = (redis, setUp == "background");
+                options.ConnectionString = redis;
+                options.ReleaseInBackground = setUp == "background";
                 var locks = Connected(new RedisLockProvider(options));
                 AllKinds(locks);
                 if (setUp == "own")
                     Contended("two providers", callers: 4, locks, Connected(new RedisLockProvider(options)));
                 break;
             case "mixed":
-                (options.ConnectionString, options.LocalPassBudget) = (redis, TimeSpan.FromSeconds(10));
+                options.ConnectionString = redis;
+                options.LocalPassBudget = TimeSpan.FromSeconds(10);
                 MixedCallers.Run(Connected(new RedisLockProvider(options)));
                 break;
             case "quorum":
@@ -55,7 +59,7 @@ internal static class BlockingCallers
                 AllKinds(new RedisLockProvider(ConnectionMultiplexer.Connect(redis), options));
                 break;
             case "together":
-                // The old libraries have no deadline but that of the client, whose default of 5 s a busy machine can miss.
+                // The old libraries rely on the client's timeout, and a busy machine can exceed its default of 5 s.
                 var client = ConnectionMultiplexer.Connect(redis, settings => settings.SyncTimeout = (int)Patience.TotalMilliseconds);
                 var ours = new RedisLockProvider(client, options);
                 FreeLocksOfRedLock(ours.TogetherWith(RedLockFactory.Create([new RedLockMultiplexer(client)])));
@@ -119,13 +123,19 @@ internal static class BlockingCallers
         });
     }
 
-    // Connecting needs the pool. Only a call that succeeds without it shows that the second client of the provider is connected.
+    // Connecting requires the thread pool. The provider's second client is known to be connected only after a call has succeeded without the pool.
     private static ILockProvider Connected(ILockProvider locks)
     {
         var provider = new DistributedSynchronizationProvider(locks);
         provider.AcquireLock("connected").Dispose();
-        for (var attempt = 0; attempt < 50 && FirstError(1, _ => provider.AcquireLock(Guid.NewGuid().ToString()).Dispose(), TimeSpan.FromMilliseconds(200)) is not null; attempt++)
+        for (var attempt = 0; attempt < 50; attempt++)
+        {
+            var error = FirstError(1, _ => provider.AcquireLock(Guid.NewGuid().ToString()).Dispose(), TimeSpan.FromMilliseconds(200));
+            if (error is null)
+                break;
             Thread.Sleep(200);
+        }
+
         return locks;
     }
 

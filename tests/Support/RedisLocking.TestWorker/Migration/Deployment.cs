@@ -1,14 +1,14 @@
 namespace RedisLocking.TestWorker.Migration;
 
-/// <summary>What a server runs during the migration.</summary>
+/// <summary>Specifies which lock libraries an application instance uses during a migration.</summary>
 public enum Deployment
 {
-    /// <summary>The old library alone.</summary>
+    /// <summary>Uses only the old library.</summary>
     Old,
 
-    /// <summary>Each lock in both libraries.</summary>
+    /// <summary>Acquires each lock in both libraries.</summary>
     Both,
 
-    /// <summary>RedisLocking alone.</summary>
+    /// <summary>Uses only RedisLocking.</summary>
     New,
 }

@@ -8,8 +8,8 @@ using StackExchange.Redis;
 namespace RedisLocking.TestWorker.Migration;
 
 /// <summary>
-/// The locks of one server, with connections of its own. The application uses the interfaces of the old libraries in
-/// every deployment.
+/// Represents an application instance with its own connections to Redis. In every deployment, the application uses the interfaces of the
+/// old libraries.
 /// </summary>
 internal sealed class MigratingServer : IAsyncDisposable
 {
@@ -22,7 +22,8 @@ internal sealed class MigratingServer : IAsyncDisposable
         _connection = connection;
         _ours = new RedisLockProvider(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
         _redLocks = RedLockFactory.Create([new RedLockMultiplexer(connection)], new RedLockRetryConfiguration(retryCount: 1));
-        // The pauses between its attempts are 10 to 800 ms by default.
+
+        // Shorten DistributedLock's delay between attempts, which is 10 to 800 ms by default.
         var old = new RedisDistributedSynchronizationProvider(
             connection.GetDatabase(), options => options.BusyWaitSleepTime(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(10)));
 

@@ -6,15 +6,15 @@ using StackExchange.Redis;
 namespace RedisLocking.TestWorker.Migration;
 
 /// <summary>
-/// A server that takes locks in two flows, and fails if it is not their only holder. For each line "work" it writes "worked"
-/// after some more locks. At the end of its input it finishes its work and writes "ended".
+/// Acquires locks in two concurrent loops, and fails if it detects a second holder. For each input line "work", it writes "worked" after five
+/// more rounds. After any other input, it completes the current rounds and writes "ended".
 /// </summary>
 internal sealed class MigratingWorker(MigratingServer server, IDatabase database)
 {
     private const int Flows = 2;
     private const int RoundsEach = 5;
 
-    // Several locks are taken in one order, as every application must take them.
+    // Each round acquires one of these sets of locks. All sets use the same order, to avoid deadlocks.
     private static readonly string[][] Work = [["a"], ["b"], ["a", "b"], ["b", "c"], ["a", "c"]];
 
     private readonly Channel<string> _rounds = Channel.CreateUnbounded<string>();
@@ -34,7 +34,12 @@ internal sealed class MigratingWorker(MigratingServer server, IDatabase database
         while (await Console.In.ReadLineAsync() is "work")
         {
             for (var round = 0; round < RoundsEach; round++)
-                await await Task.WhenAny(flows, _rounds.Reader.ReadAsync().AsTask());
+            {
+                // Awaiting the first task that completes also propagates a failure of the loops.
+                var completed = await Task.WhenAny(flows, _rounds.Reader.ReadAsync().AsTask());
+                await completed;
+            }
+
             await Console.Out.WriteLineAsync("worked");
         }
 

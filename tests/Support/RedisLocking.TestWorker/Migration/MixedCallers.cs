@@ -4,19 +4,19 @@ using static RedisLocking.TestWorker.Migration.StarvedCase;
 
 namespace RedisLocking.TestWorker.Migration;
 
-/// <summary>Synchronous callers wait for a lock, and the next step for them is taken by a thread that is not one of theirs.</summary>
+/// <summary>Runs cases in which synchronous callers wait for a lock, and a different thread performs the next step on their behalf.</summary>
 internal static class MixedCallers
 {
     private const int Callers = 4;
 
-    // If a caller is later than this, the case forces less, and still passes.
+    // The time for all callers to start waiting. If a caller is slower, the case covers less but still passes.
     private static readonly TimeSpan UntilAllWait = TimeSpan.FromMilliseconds(300);
 
     public static void Run(ILockProvider locks)
     {
         var provider = new DistributedSynchronizationProvider(locks);
 
-        // This comes first, so that Redis does not know the script of the release yet.
+        // This case runs first, while Redis hasn't cached the release script yet.
         BehindHolder("reader", provider.AcquireReadLockAsync("book"), () => provider.AcquireWriteLock("book"));
         BehindHolder("mutex", provider.AcquireLockAsync("mutex"), () => provider.AcquireLock("mutex"));
         BehindHolder("semaphore", provider.AcquireSemaphoreAsync("one", 1), () => provider.AcquireSemaphore("one", 1));
@@ -34,12 +34,14 @@ internal static class MixedCallers
         });
     }
 
-    // The last free thread of the pool runs the steps of the semaphore while the callers add theirs. A measurement keeps it there.
+    // The last free pool thread processes the semaphore's steps while the callers queue theirs. A metrics callback blocks it there.
     private static void BehindLastFreeThread(IDistributedSemaphore semaphore)
     {
-        var (passed, freed) = (semaphore.AcquireAsync().AsTask().Result, semaphore.TryAcquire()!);
+        var passed = semaphore.AcquireAsync().AsTask().Result;
+        var freed = semaphore.TryAcquire()!;
         var next = semaphore.AcquireAsync().AsTask();
-        var (isKept, mayGoOn) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var isKept = new TaskCompletionSource();
+        var mayGoOn = new TaskCompletionSource();
         using var listener = OnHandOff(() =>
         {
             if (isKept.TrySetResult())

@@ -8,8 +8,8 @@ using StackExchange.Redis;
 namespace RedisLocking.TestWorker.Migration;
 
 /// <summary>
-/// Holds each kind of lock together with the old libraries, and says ready. After a line it blocks its thread pool, and says
-/// blocked. It says <c>lost NAME TIMESTAMP</c> for each loss, and ends with the next line.
+/// Acquires each lock type with <c>TogetherWith</c>, and writes "ready". After one input line, it blocks its thread pool and writes "blocked".
+/// It writes <c>lost NAME TIMESTAMP</c> for each lost lease, and exits after the next input line.
 /// </summary>
 internal static class StarvedMigrant
 {
@@ -39,7 +39,7 @@ internal static class StarvedMigrant
         Console.WriteLine("ready");
         Console.ReadLine();
 
-        // A thread that the pool adds would run the timers first.
+        // Prevent the pool from growing, because a new thread would run the extension timers first.
         ThreadPool.GetMinThreads(out var workers, out var ports);
         ThreadPool.SetMaxThreads(workers, ports);
         using var blocked = new BlockedPool();
