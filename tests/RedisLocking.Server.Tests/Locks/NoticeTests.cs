@@ -31,7 +31,7 @@ public sealed class NoticeTests
         await using var service = await TestService.StartAsync();
 
         (await service.Http.PostAsync("/v1/locks/Order:7 ü")).Headers.Keys.ShouldNotContain(Header);
-        (await service.Http.PostAsync("/v1/locks/order:7 ü")).Headers[Header].ShouldContain("The lock Order%3A7%20%C3%BC is another one");
+        (await service.Http.PostAsync("/v1/locks/order:7 ü")).Headers[Header].ShouldContain("The lock Order%3A7%20%C3%BC was also requested recently");
         (await service.Http.PostAsync("/v1/locks/order:7 ü")).Headers[Header].ShouldContain("Order%3A7");
         (await service.Http.PostAsync("/v1/locks/order:8")).Headers.Keys.ShouldNotContain(Header);
     }

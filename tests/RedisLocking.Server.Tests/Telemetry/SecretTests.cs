@@ -36,7 +36,7 @@ public sealed class SecretTests
 
             await app.StopAsync().WithPatience();
 
-            recorded.Lines.ShouldContain(line => line.Contains("took lock 'a' away", StringComparison.Ordinal));
+            recorded.Lines.ShouldContain(line => line.Contains("force-released lock 'a'", StringComparison.Ordinal));
             recorded.Lines.ShouldContain(line => line.Contains("RequestPath:/v1/leases/*", StringComparison.Ordinal));
             recorded.Lines.ShouldAllBe(line => !line.Contains(granted["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("key-of-mine"));
         }

@@ -44,7 +44,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "--password-file is for a Redis", "list", "--server", "http://127.0.0.1:1", "--password-file", "p")]
     [InlineData(64, "--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: the file 'no-such-file' does not exist", "list", "--password-file", "no-such-file")]
     [InlineData(64, "doctor is for a Redis server", "doctor", "--server", "http://127.0.0.1:1")]
-    [InlineData(64, "--store-prefix has 1 to 103 characters", "doctor", "--store-prefix", "{a}")]
+    [InlineData(64, "--store-prefix must have 1 to 103 characters", "doctor", "--store-prefix", "{a}")]
     [InlineData(64, "--interval must be 50ms or more", "watch", "--interval", "1ms")]
     [InlineData(64, "--for must be at most 10m", "bench", "--for", "1h")]
     [InlineData(64, "completions supports bash and zsh, but not 'fish'", "completions", "fish")]

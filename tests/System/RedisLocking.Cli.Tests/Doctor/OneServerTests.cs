@@ -46,7 +46,7 @@ public sealed class OneServerTests
 
         nearlyFull.ShouldHaveOnly(("memory", Status.Warning), ("persistence", Status.Warning));
         full.ShouldHaveOnly(("memory", Status.Failed), ("persistence", Status.Warning), ("mutex", Status.Failed), ("values", Status.Failed));
-        full.Check("mutex").ShouldBe(new Check("mutex", Status.Failed, "Redis has reached its maxmemory, so writes are refused.", Memory.Cure));
+        full.Check("mutex").ShouldBe(new Check("mutex", Status.Failed, "Redis has reached its maxmemory, so writes are rejected.", Memory.Cure));
         full.Check("values").Advice.ShouldBe(Memory.Cure);
         (await redis.CliAsync("KEYS", "*")).Texts.ShouldBe(["filler"]);
     }

@@ -60,7 +60,7 @@ public sealed class VerdictTests
     [InlineData(400, -400, 1, "The clock of a:1 is 800 ms ahead of the clock of b:1.")]
     [InlineData(400, -400, 200, "All servers are within 600 ms of this machine.")]
     [InlineData(-5000, -4900, 1, "The clock of a:1 is 5 s behind this machine's.")]
-    [InlineData(0, null, 1, "b:1 refuses TIME.")]
+    [InlineData(0, null, 1, "b:1 does not allow TIME.")]
     public void Clocks_are_compared_with_the_error_of_their_readings(int a, int? b, int error, string summary)
     {
         Node WithClock(string host, int? ahead) =>
