@@ -1,11 +1,11 @@
 namespace RedisLocking.Simulation.Tests;
 
-/// <summary>Random choices from a seed (SplitMix64). Unlike in the base class, neighbouring seeds give unrelated choices.</summary>
+/// <summary>Generates random choices from a seed by using SplitMix64. Unlike the base class, it produces unrelated sequences for adjacent seeds.</summary>
 internal sealed class Dice(int seed) : Random
 {
     private ulong _state = (ulong)seed;
 
-    /// <summary>A number from <paramref name="least"/> to <paramref name="most"/>.</summary>
+    /// <summary>Returns a number from <paramref name="least"/> to <paramref name="most"/>, inclusive.</summary>
     public int Between(int least, int most) => least + (int)(NextDouble() * (most - least + 1));
 
     public bool Chance(double probability) => NextDouble() < probability;
@@ -14,7 +14,7 @@ internal sealed class Dice(int seed) : Random
 
     public TimeSpan UpTo(TimeSpan longest) => longest * NextDouble();
 
-    /// <summary>A duration for which each order of magnitude is equally likely.</summary>
+    /// <summary>Returns a duration for which each order of magnitude is equally likely.</summary>
     public TimeSpan Scale(TimeSpan shortest, TimeSpan longest) => shortest * Math.Pow(longest / shortest, NextDouble());
 
     public override double NextDouble()

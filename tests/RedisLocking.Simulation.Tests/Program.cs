@@ -1,6 +1,6 @@
 using RedisLocking.Simulation.Tests;
 
-// The tests; or, as they and tests/run.sh simulate start it, seeds: play FIRST COUNT LINES, or trace FIRST COUNT.
+// Runs the tests by default. The tests and tests/run.sh simulate also start this program to run seeds, with "play FIRST COUNT LINES" or "trace FIRST COUNT".
 return args switch
 {
     ["play", var first, var count, var lines] => Seeds.Play(int.Parse(first), int.Parse(count), int.Parse(lines)),

@@ -1,4 +1,4 @@
 using RedisLocking.TestSupport;
 
-// One server for the tests that leave it as they found it; a test that breaks a server starts its own.
+// This server is shared by tests that don't disrupt it. A test that disrupts a server starts its own.
 [assembly: AssemblyFixture(typeof(RedisServerFixture))]

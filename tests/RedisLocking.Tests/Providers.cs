@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests;
 
-/// <summary>Providers for tests. On a shared server each test has a key prefix of its own.</summary>
+/// <summary>Creates providers for tests. On a shared server, each test uses a separate key prefix.</summary>
 internal static class Providers
 {
     public static RedisLockProvider Open(RedisServer server, Action<RedisLockOptions>? configure = null, TimeProvider? time = null) =>
@@ -24,7 +24,7 @@ internal static class Providers
     }
 
     /// <summary>Connects and loads the scripts, which can outlast a short deadline on a busy machine.</summary>
-    /// <returns>The id of the lease that it has taken and released.</returns>
+    /// <returns>The ID of the lease that was acquired and released.</returns>
     public static async Task<string> WarmUpAsync(this ILockProvider locks)
     {
         string? id = null;
@@ -47,7 +47,8 @@ internal static class Providers
         return TimeProvider.System.GetElapsedTime(began);
     }
 
-    /// <returns>The id of the released lease. Null if the lock is taken or Redis is away.</returns>
+    /// <summary>Acquires and releases a mutex.</summary>
+    /// <returns>The ID of the released lease, or null if the lock is held or Redis is unavailable.</returns>
     private static async Task<string?> TryLockAsync(ILockProvider locks, string name)
     {
         try

@@ -2,7 +2,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Simulation.Tests.Bugs;
 
-/// <summary><c>tests/run.sh simulate bugs</c> builds the engine once for each patch, so the suite only checks that the patches still fit.</summary>
+/// <summary>
+/// Verifies only that the patches still apply. <c>tests/run.sh simulate bugs</c> builds the engine with each patch and runs the simulation.
+/// </summary>
 [Tier.Unit]
 public sealed class PlantedBugTests
 {

@@ -2,11 +2,11 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>A worker's call for a lock.</summary>
+/// <summary>Represents a worker's attempt to acquire a lock.</summary>
 /// <param name="worker">The caller.</param>
-/// <param name="request">What it asks for.</param>
-/// <param name="began">When it called.</param>
-/// <param name="cancellation">Its token.</param>
+/// <param name="request">The requested lock and its options.</param>
+/// <param name="began">The time of the call.</param>
+/// <param name="cancellation">The caller's cancellation token.</param>
 internal sealed class Attempt(Worker worker, Request request, TimeSpan began, CancellationToken cancellation)
 {
     public Worker Worker => worker;
@@ -19,17 +19,17 @@ internal sealed class Attempt(Worker worker, Request request, TimeSpan began, Ca
 
     public CancellationToken Cancellation => cancellation;
 
-    /// <summary>The sum of the pauses of its process when it called.</summary>
+    /// <summary>Gets the total time for which the process had been paused before the call.</summary>
     public TimeSpan PausedBefore { get; } = worker.Process.Paused;
 
-    /// <summary>Whether a request of its process was open when it called, although the caller had left.</summary>
+    /// <summary>Gets a value indicating whether the process had an abandoned request in flight at the time of the call.</summary>
     public bool FollowsAbandoned { get; } = !worker.Process.Host.Abandoned.WaitForAllAsync().IsCompleted;
 
-    /// <summary>For each of its locks, the last token when it called.</summary>
+    /// <summary>Gets the last fencing token of each requested lock at the time of the call.</summary>
     public required long[] TokensBefore { get; init; }
 
     public TimeSpan? EndedAt { get; set; }
 
-    /// <summary>The time for which its process has run since it called.</summary>
+    /// <summary>Gets the time for which the process has run since the call, excluding pauses.</summary>
     public TimeSpan RunningTime => Process.RunningTime - (began - PausedBefore);
 }

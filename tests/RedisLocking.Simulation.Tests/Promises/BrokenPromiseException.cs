@@ -1,4 +1,4 @@
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>Ends a run. The message begins with the promise.</summary>
+/// <summary>The exception that fails a run. Its message starts with the name of the broken promise.</summary>
 internal sealed class BrokenPromiseException(string message) : Exception(message);

@@ -4,7 +4,10 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>A conflict says that another caller had the lock. It never stands for an outage, a hold-off or a grant that no caller got.</summary>
+/// <summary>
+/// Checks that a conflict is reported only if another caller held the lock, never for an outage, a hold-off, or an acquisition that no caller
+/// received.
+/// </summary>
 internal sealed class Conflicts(Run run)
 {
     private Scenario Scenario => run.Scenario;
@@ -13,12 +16,12 @@ internal sealed class Conflicts(Run run)
     {
         var (request, name) = (refused.Request, refused.Worker.Name);
 
-        // Of two readers that upgrade, the second is refused at once.
+        // If two readers upgrade, the second is rejected immediately.
         var limit = request.Upgraded is null ? refused.Began + request.Wait : run.Now;
         if (request.Upgraded is null && (request.Wait < TimeSpan.Zero || run.Now < limit))
             throw new BrokenPromiseException($"a caller waits as long as it is willing to: {name} was refused before");
 
-        // A waiter asks four times a second, or else at its limit. It may share a call that began before its own.
+        // A waiter polls four times per second, or else when its wait expires. It can share a call that started before its own.
         var answered = (request.Wait == TimeSpan.Zero || request.Upgraded is not null ? refused.Began : limit - WaitTimes.AskEvery)
             - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
         var since = answered - (Scenario.HasFaults ? refused.Process.Paused + (2 * Scenario.OperationDeadline) : TimeSpan.Zero);
@@ -34,17 +37,17 @@ internal sealed class Conflicts(Run run)
                 $"a conflict has a holder: {name} was refused, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
     }
 
-    // A newcomer does not overtake the waiters for a permit. During a hold-off, waiters stand beside a free lock.
+    // A new caller doesn't overtake the waiters for a permit. During a hold-off, however, waiters can be queued for a free lock.
     private bool WaitersRefuse(string name) => name == Request.Main && Scenario.Permits is not null && !(Scenario.HoldOff is not null && Scenario.LosesData);
 
-    // Without a wait, it is a conflict too while the process waits for the lock.
+    // A caller that doesn't wait also gets a conflict while its own process is waiting for the lock.
     private bool HadLocalRival(Attempt refused, string name, TimeSpan since) =>
         run.Referee.Tenures.Exists(tenure => IsRival(tenure.Attempt, refused, name) && !(tenure.EndedAt < since))
         || (!(Scenario.HasFaults && refused.Request.Wait != TimeSpan.Zero)
             && run.Referee.Attempts.Exists(other => IsRival(other, refused, name) && !(other.EndedAt < since)
                 && !(other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested)));
 
-    // A caller of AllOf holds the earlier locks while it waits for a later one, and has no lease yet. It notices a loss within a TTL.
+    // An AllOf caller holds the first locks while it waits for a later one, and has no lease yet. It detects a loss within one TTL.
     private bool HadLocalPart(Attempt refused, string name, TimeSpan since) =>
         run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsRival(other, refused, name))
         && run.History.IdsSince(name, Scenario.LosesData ? since - Scenario.Ttl : since, withWaiters: false).Any(id => run.ProcessOf(id) == refused.Process);
@@ -53,7 +56,7 @@ internal sealed class Conflicts(Run run)
         other.Process == refused.Process && other.Request.Names.Contains(name)
             && (other.Worker != refused.Worker || (other != refused && refused.Request.Upgraded is null && !other.Cancellation.IsCancellationRequested));
 
-    // After a fault, or if its calls overtake each other, a process may find an id that it has given up.
+    // After a fault, or if its calls are reordered, a process can conflict with an ID that it has abandoned.
     private bool MayRefuse(string id, Attempt refused) =>
         run.ProcessOf(id) != refused.Process || LeaseIdText.IsReleased(id) || Scenario.HasFaults || !Scenario.KeepsOrder || !Scenario.KnowsScripts;
 }

@@ -5,7 +5,10 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>What the servers have had and lost. The guarantees make exceptions for losses, and a conflict needs an earlier state.</summary>
+/// <summary>
+/// Records the states of the servers and the data that they lost. The guarantees have exceptions for data loss, and validating a conflict requires
+/// past states.
+/// </summary>
 internal sealed class History(Run run)
 {
     private readonly List<(TimeSpan At, Server Server, string Key, Entry? Entry)> _changes = [];
@@ -16,13 +19,13 @@ internal sealed class History(Run run)
     private readonly HashSet<(Server, string)> _released = [];
     private readonly Dictionary<string, string> _readerOfWriter = [];
 
-    /// <summary>How often a server has lost data.</summary>
+    /// <summary>Gets the number of times that a server has lost data.</summary>
     public int Losses { get; private set; }
 
-    /// <summary>When a server last lost a single key. No hold-off follows that.</summary>
+    /// <summary>Gets the time when a server last lost a single key. Such a loss doesn't start a hold-off.</summary>
     public TimeSpan? LastEviction { get; private set; }
 
-    /// <summary>Changes with each write, so that checks can skip the steps without one.</summary>
+    /// <summary>Gets a number that changes with each write, so that checks can skip steps without a write.</summary>
     public int Version { get; private set; }
 
     public static bool IsLock(string key) => key[^1] == '}';
@@ -34,8 +37,9 @@ internal sealed class History(Run run)
             _changes.Add((run.Now, server, key, entry));
     }
 
+    /// <summary>Records the IDs that a server is about to lose.</summary>
     /// <param name="server">The server.</param>
-    /// <param name="key">The key that it is about to lose. Null for all.</param>
+    /// <param name="key">The key that is about to be lost, or null for all keys.</param>
     public void OnForgetting(Server server, string? key)
     {
         Losses++;
@@ -45,7 +49,7 @@ internal sealed class History(Run run)
             _evicted.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
     }
 
-    /// <summary>The server has gone back to an earlier state, and may have missed releases.</summary>
+    /// <summary>Records that a server has reverted to an earlier state and might have missed releases.</summary>
     public void OnRestored(Server server)
     {
         _mayStay.UnionWith(IdsIn(server, key: null));
@@ -53,7 +57,7 @@ internal sealed class History(Run run)
             _queuedAgain.UnionWith(IdsIn(server, queue));
     }
 
-    /// <summary>Whether a promoted replica had this id in a queue.</summary>
+    /// <summary>Returns whether a promoted replica had the ID in a queue.</summary>
     public bool WasQueuedAgain(string id) => _queuedAgain.Contains(id);
 
     public void OnCall(Server server, Call call)
@@ -66,25 +70,27 @@ internal sealed class History(Run run)
             _readerOfWriter[call.Arguments[0]] = call.Arguments[1];
     }
 
-    /// <summary>Whether the guarantees let this id stay for its TTL: after a failover, or as a vote that has arrived after its release.</summary>
+    /// <summary>
+    /// Returns whether the guarantees allow the ID to remain for its TTL, either after a failover or as a vote that arrived after its release.
+    /// </summary>
     public bool MayStay(string id) => _mayStay.Any(stored => IsFor(stored, id));
 
-    /// <summary>When a server last lost data that had this hold, its session, or the reader that it was becoming. Null if none did.</summary>
+    /// <summary>Returns when a server last lost the entry, its session, or the reader that it was being downgraded to, or null if none did.</summary>
     public TimeSpan? ForgottenAt(Hold hold) =>
         ForgottenAt(id => IsFor(id, hold.Id) || id == hold.Session?.Id || id == _readerOfWriter.GetValueOrDefault(hold.Id));
 
     public TimeSpan? ForgottenAt(Func<string, bool> isWanted) => _forgotten.FindLast(loss => isWanted(loss.Id)) is { Id: not null } last ? last.At : null;
 
-    /// <summary>Whether the key of a lock alone was deleted, after it had had this id for that long.</summary>
+    /// <summary>Returns whether a lock key was evicted after it had contained the ID for at least the specified time.</summary>
     public bool WasEvictedAfter(TimeSpan age, string id) => _evicted.Exists(eviction => eviction.Id == id && _changes.Exists(change =>
         change.At + age <= eviction.At && IsLock(change.Key) && IdsIn(change.Key, change.Entry).Any(held => held.Id == id)));
 
-    /// <summary>Whether an id in Redis stands for this lease. A reader may have become an upgrade before its process knows it.</summary>
+    /// <summary>Returns whether a stored ID represents the lease. Redis can replace a reader with its upgrade before the process is notified.</summary>
     public static bool IsFor(string stored, string leaseId) =>
         stored == leaseId
             || (leaseId[^1] == 'r' && stored.EndsWith($"u{leaseId[(leaseId.LastIndexOf('/') + 1)..^1]}", StringComparison.Ordinal) && stored[3] == leaseId[3]);
 
-    /// <summary>The ids that held a lock at some moment from this time on.</summary>
+    /// <summary>Returns the IDs that held a lock at any moment since the specified time.</summary>
     public IEnumerable<string> IdsSince(string name, TimeSpan since, bool withWaiters)
     {
         foreach (var server in run.Servers)
@@ -104,10 +110,12 @@ internal sealed class History(Run run)
         }
     }
 
-    /// <summary>Since when Redis has shown without a break that another process waits for the lock. Null if it does not show that now.</summary>
+    /// <summary>
+    /// Returns the time since which Redis has continuously shown that another process is waiting for the lock, or null if it doesn't show that now.
+    /// </summary>
     public TimeSpan? OthersWaitSince(string key, Process process)
     {
-        // A mutex has the mark. It may lack that for a while, if its holder has found it free after a lease had expired.
+        // A mutex shows waiters with a marker. The marker can be missing for a while if the holder found the lock free after a lease expired.
         var isMutex = run.Scenario.Permits is null;
         var shown = isMutex ? key : key + LockKeys.QueueSuffix;
         return _changes.Where(change => change.Key == shown).Reverse()

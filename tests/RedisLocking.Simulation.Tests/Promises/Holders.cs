@@ -3,14 +3,17 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>The promises to holders: one at a time, notified first of a loss, and still holding while nothing fails or their provider closes.</summary>
+/// <summary>
+/// Checks the promises to holders: a lock is exclusive, a holder is notified of a loss first, and a lock stays held while nothing fails or while its
+/// provider closes.
+/// </summary>
 internal sealed class Holders(Run run)
 {
     private readonly Dictionary<RedisLease, (int Version, TimeSpan? Ends)> _ends = [];
 
     private Scenario Scenario => run.Scenario;
 
-    /// <summary>When Redis stops keeping the lock for this id, by a majority of its servers. Null if it does not have the lock.</summary>
+    /// <summary>Returns when the lock expires for the ID on a majority of the servers, or null if the ID doesn't hold the lock.</summary>
     public static TimeSpan? EndOf(Run run, string key, string id)
     {
         var ends = Array.ConvertAll(run.Servers, server =>
@@ -20,7 +23,7 @@ internal sealed class Holders(Run run)
         return ends[ends.Length / 2];
     }
 
-    // A running holder may only watch its token, so the engine must tell it. A paused one can only look at the clock when it wakes.
+    // A running holder might watch only its cancellation token, so the engine must signal it. A paused holder can only check the clock when it resumes.
     public static bool Believes(Process process, RedisLease lease) => !process.HasEnded && lease.IsHeld && !(process.IsPaused && lease.Hold.IsOver);
 
     public void Check()
@@ -43,7 +46,7 @@ internal sealed class Holders(Run run)
     {
         foreach (var part in granted.Parts)
         {
-            // The first locks of AllOf have waited for the last, and a downgrade goes on with a lease that was there before.
+            // The first locks of AllOf have waited for the last one, and a downgrade continues an existing lease.
             var isNew = granted is { Parts.Length: 1, Attempt: { EndedAt: null, Request.Session: null } };
             if (isNew && part.Hold.IsOver && granted.Process.ClosingSince is null)
                 throw new BrokenPromiseException($"one holder: {granted.Attempt.Worker.Name} got a lease that had already ended");
@@ -66,10 +69,10 @@ internal sealed class Holders(Run run)
 
     private static TimeSpan TtlOf(RedisLease lease) => (lease.Hold.Session ?? lease.Hold).Ttl;
 
-    // Closing a session releases its locks, also while their holders work.
+    // Closing a session releases its locks, even while their holders are working.
     private static bool WasInterruptedByShutdown(RedisLease lease) => lease.Hold is { HasEnded: true, Session: null } hold && hold.Loss == LossCause.Shutdown;
 
-    // A full memory is no reason to lose a lease. A session may have been closed.
+    // Reaching the memory limit must not lose a lease. Sessions are excluded because they might have been closed.
     private bool MustKeep(Tenure tenure) => Scenario.HasNoFaultBut(Fault.FullMemory) && !Scenario.StartsTooSlowly && tenure.Attempt.Request.Session is null;
 
     private void CheckOthers(Tenure granted, RedisLease part)
@@ -88,17 +91,17 @@ internal sealed class Holders(Run run)
             throw new BrokenPromiseException($"one holder: {holders.Count} workers believe that they have {part.Name}");
     }
 
-    // A hold-off does not help against a single deleted key.
+    // A hold-off doesn't protect against the deletion of a single key.
     private bool MayHaveSecondHolder(RedisLease lease) =>
         IsNoLongerConfirmed(lease) || (IsForgotten(lease) && (Scenario.HoldOff is null || run.Now < run.History.LastEviction + TtlOf(lease)));
 
-    // A session confirms a lease until it is a TTL old. If its key is deleted later, only a reconnect or a rare renewal shows that.
+    // A session confirms a lease until the lease is one TTL old. If its key is deleted later, only a reconnect or an occasional renewal detects that.
     private bool IsNoLongerConfirmed(RedisLease lease) => lease.Hold.Session is not null && run.History.WasEvictedAfter(TtlOf(lease), lease.Hold.Id);
 
-    // A lease that Redis has lost ends within its TTL. A replica's clock does not stand still while it takes over.
+    // A lease that Redis has lost must end within its TTL. A replica's clock keeps running while it takes over.
     private bool IsForgotten(RedisLease lease) => run.Now < run.History.ForgottenAt(lease.Hold) + TtlOf(lease);
 
-    // This does not wait for a second holder: the network could fail now, and one would come.
+    // Don't wait for a second holder to appear, because the network could fail now and allow one.
     private void CheckAgainstRedis(Tenure tenure, RedisLease lease)
     {
         if (!_ends.TryGetValue(lease, out var known) || known.Version != run.History.Version)
@@ -111,7 +114,7 @@ internal sealed class Holders(Run run)
             $"a holder is told first: {tenure.Attempt.Worker.Name} relies on its lease until {lease.Hold.Until.TotalMilliseconds:0} ms, and Redis {redis}");
     }
 
-    // The holder's code might still be running, so only its release or the TTL may end the lock.
+    // The holder's code might still be running, so only its release or the TTL is allowed to free the lock.
     private void CheckStillInRedis(Tenure tenure, RedisLease lease)
     {
         if (run.Now < lease.Hold.Until && EndOf(lease.Hold) is null && !IsForgotten(lease))

@@ -6,8 +6,8 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Simulation.Tests.Promises;
 
 /// <summary>
-/// Checks that waiters do not oversleep: the main lock has no room for long while a running process is in its queue. Other processes
-/// may pause, crash or be older, but the network and Redis must work. Without any fault, waiting workers must also get that room.
+/// Checks that the main lock doesn't stay available for long while a running process is in its queue. Other processes can pause, crash, or run an
+/// older version, but the network and Redis must work. If there are no faults, waiting workers must also acquire the available capacity.
 /// </summary>
 internal sealed class IdleWatch(Run run)
 {
@@ -40,10 +40,10 @@ internal sealed class IdleWatch(Run run)
         var hasRoom = places is [var head, ..] && HoldersInRedis(run.Servers[0]) is var holders
             && (holders.Count < (Scenario.Permits ?? 1) || (head.Name[^1] == 'r' && holders.TrueForAll(id => id[^1] == 'r')));
 
-        // After a pause, a call may time out and be repeated an interval later. A stay and an ask follow.
+        // After a pause, a call can time out and be retried one interval later. A keep-alive and a poll follow.
         var longest = (2 * WaitTimes.AskEvery) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
 
-        // An older process tells no waiter that it has replaced its claim by a shorter TTL.
+        // An older process doesn't notify waiters when it replaces its handoff window with a shorter TTL.
         if (Scenario.Ttl < WaitTimes.Claim && Array.Exists(run.Processes, process => process.IsOlder))
             longest += WaitTimes.Claim - Scenario.Ttl;
         foreach (var (index, process) in run.Processes.Index())
@@ -58,7 +58,7 @@ internal sealed class IdleWatch(Run run)
         }
     }
 
-    // A message says that a claim or a MinHold has begun, so a process that reads it after a pause waits that long again.
+    // A message announces the start of a handoff window or a MinHold, so a process that reads it after a pause waits for that long again.
     private bool AwaitsAnnouncedEnd(Process process) => process.Messages.Exists(message => run.Now < message.ArrivedAt + message.Text.Split(' ') switch
     {
         ["alert", _] => WaitTimes.Claim,
@@ -66,7 +66,7 @@ internal sealed class IdleWatch(Run run)
         _ => TimeSpan.Zero,
     });
 
-    // An older process that joins in front sends no alert, so the former head learns of it only from its next stay.
+    // An older process that joins at the head of the queue sends no alert, so the previous head detects it only at its next keep-alive.
     private void NoteJoinInFront(string[] places)
     {
         if (places is [var head, var passed, ..] && !_places.Contains(head) && run.ProcessOf(head).IsOlder)
@@ -76,7 +76,7 @@ internal sealed class IdleWatch(Run run)
 
     private void CheckRoomIsUsed()
     {
-        // A release, its message, an ask and two calls for tokens, and again for a waiter that has left in between.
+        // Allow time for a release, its message, a poll, and two token requests, and the same again for a waiter that left in the meantime.
         var (holders, waiters) = (run.Referee.OpenTenures, run.Referee.OpenAttempts);
         if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.AskEvery))
             throw new BrokenPromiseException(

@@ -6,27 +6,27 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>When all workers are done, no lock is stuck, and free names cost nothing.</summary>
+/// <summary>Checks that after all workers finish, no lock is stuck and free locks use no memory.</summary>
 internal static class Leftovers
 {
     private static readonly Dictionary<Type, FieldInfo[]> Fields = [];
 
-    /// <summary>Called when the last late packet has arrived and was swept. A long TTL has not passed yet.</summary>
+    /// <summary>Checks Redis after the last delayed packet has arrived and been swept, but before a long TTL has expired.</summary>
     public static void CheckRedis(Run run)
     {
         foreach (var id in run.Servers.SelectMany(server => History.IdsIn(server, key: null)))
         {
-            // A provider that closes cannot wait for a Redis that does not answer.
+            // A closing provider can't wait for an unresponsive Redis server.
             var hasTriedAll = run.ProcessOf(id) is { HasEnded: false } || run.Scenario.HasNoFaultBut(Fault.Close);
 
-            // The lock of a session that is over counts as free.
+            // The lock of an expired session is considered free.
             var isOrphan = id.Split('@') is [_, var session] && run.Servers[0].Keys[$"locks:session:{session}"] is null;
             if (hasTriedAll && !isOrphan && !LeaseIdText.IsReleased(id) && !run.History.MayStay(id))
                 throw new BrokenPromiseException($"no lock is stuck: Redis still has {id}");
         }
     }
 
-    /// <summary>Called when all sweeps have ended. Searches all objects that a provider can reach for the name of a lock, or a lease id.</summary>
+    /// <summary>Searches all objects that are reachable from a provider for a lock name or lease ID. Called after all sweeps have completed.</summary>
     public static void CheckMemory(Run run)
     {
         foreach (var process in run.Processes.Where(process => !process.HasEnded))
@@ -50,7 +50,7 @@ internal static class Leftovers
         return inner.Select(one => Find(one, seen)).FirstOrDefault(path => path is not null) is { } found ? $"{value.GetType().Name} > {found}" : null;
     }
 
-    // A few batches are kept for later calls, with their last arguments.
+    // A few batches are pooled for later calls and retain their last arguments.
     private static bool IsOutside(object value) =>
         value is ScriptBatch or RedisScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer
             || value.GetType().Assembly == typeof(Run).Assembly;

@@ -4,14 +4,16 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>No call frees the lock of a released lease before its MinHold. Only a loss of data may, or its TTL if the release never arrives.</summary>
+/// <summary>
+/// Checks that no call frees the lock of a released lease before its MinHold elapses. Only data loss can, or the TTL if the release never arrives.
+/// </summary>
 internal sealed class MinHoldWatch(Run run)
 {
     private readonly List<Promise> _promises = [];
 
     public void OnReleasing(Tenure tenure)
     {
-        // The server's clock may be a hundredth faster, and counts whole milliseconds.
+        // The server's clock can run 1% faster, and it counts whole milliseconds.
         foreach (var part in tenure.Parts.Where(part => part.KeepsMinHold))
             _promises.Add(new Promise(part.Hold, part.GrantedAt + (0.99 * part.MinHold!.Value) - TimeSpan.FromMilliseconds(2), part.Hold.Until));
     }

@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Administration;
 
-/// <summary>A listing finds each lock that is held all the time, wherever it is and whatever happens to its server.</summary>
+/// <summary>Verifies that a listing finds every lock that is held throughout the listing, regardless of its shard and of server failovers.</summary>
 [Tier.System]
 public sealed class CompleteListTests
 {
@@ -137,7 +137,7 @@ public sealed class CompleteListTests
 
     private static RedisLockProvider Open(IConnectionMultiplexer client) => new(client, new RedisLockOptions { OperationDeadline = TimeSpan.FromSeconds(30) });
 
-    // Without allowAdmin, as most applications have it. Client 3.x then sends neither CLUSTER nor INFO.
+    // Connect without allowAdmin, as most applications do. Client 3.x then sends neither CLUSTER nor INFO.
     private static Task<ConnectionMultiplexer> ConnectAsync(string servers) => ConnectionMultiplexer.ConnectAsync($"{servers},connectTimeout=30000,asyncTimeout=30000");
 
     private static async Task<string[]> HoldAsync(RedisLockProvider locks, int count)
@@ -160,7 +160,7 @@ public sealed class CompleteListTests
         return names;
     }
 
-    // A node that takes a slot before it knows the other one's epoch can lose the slot again to an old message.
+    // A node that imports a slot before it has the other node's epoch can lose the slot again because of a stale gossip message.
     private static Task UntilNodesAgreeAsync(RedisCluster cluster) => Eventually.BecomesTrueAsync(
         async () => (await EpochsAndSlotsAsync(cluster.Nodes[0])).SequenceEqual(await EpochsAndSlotsAsync(cluster.Nodes[1])), "the nodes agree");
 
@@ -170,7 +170,7 @@ public sealed class CompleteListTests
             .Select(fields => string.Join(' ', [fields[0], fields[6], .. fields[8..]]))
             .Order(StringComparer.Ordinal);
 
-    // Gossip may not have told each node of the last move yet, so this asks where the key is.
+    // Gossip might not have propagated the last move to every node yet, so check which node has the key.
     private static async Task<RedisServer> OtherNodeAsync(RedisCluster cluster, string name) =>
         cluster.Nodes[(await cluster.Nodes[0].CliAsync("KEYS", $"locks:{{{name}}}")).Items.Count];
 }

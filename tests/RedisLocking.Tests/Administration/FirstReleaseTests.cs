@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Administration;
 
-/// <summary>Forced releases among processes of this version and of the first release, whose messages do not say in which logical database a lock was.</summary>
+/// <summary>Tests forced releases between processes of this version and of the first release, whose messages don't identify the logical database.</summary>
 [Tier.Redis]
 public sealed class FirstReleaseTests : DedicatedRedisTestBase
 {
@@ -12,7 +12,7 @@ public sealed class FirstReleaseTests : DedicatedRedisTestBase
     private const string Key = "locks:{document:42}";
     private const string Channel = "locks:wake:forced";
 
-    // Renewals come every twenty minutes: a holder that knows before was told.
+    // Renewals occur every 20 minutes, so a holder that detects the loss sooner must have been notified.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
     [Theory]
@@ -43,11 +43,11 @@ public sealed class FirstReleaseTests : DedicatedRedisTestBase
             await PublishAsync(administrator, lease);
 
         await Server.UntilAskedAsync(before);
-        await peer.Locks.Administration.FindAsync(Name).WithPatience(); // Answered after the question before it.
+        await peer.Locks.Administration.FindAsync(Name).WithPatience(); // Redis replies to this call after the previous check.
         lease.ThrowIfLost();
     }
 
-    // As the first release reads a message: three parts, the first of which is v1, and the second a whole number.
+    // The first release expects a message with three parts, where the first part is v1 and the second is an integer.
     [Fact]
     public async Task It_understands_what_this_version_takes_away()
     {
@@ -79,7 +79,7 @@ public sealed class FirstReleaseTests : DedicatedRedisTestBase
                 options.ConnectionString += $",defaultDatabase={database}";
                 options.Ttl = Ttl;
             });
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process hears of forced releases");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process is subscribed to forced releases");
         return peer;
     }
 }

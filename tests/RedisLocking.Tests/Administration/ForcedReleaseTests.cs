@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Administration;
 
-/// <summary>Locks that are taken away: who is told, who is let in, and what is left alone.</summary>
+/// <summary>Tests which holders are notified of a forced release, which waiters acquire the lock, and which keys are left unchanged.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class ForcedReleaseTests : DedicatedRedisTestBase
 {
@@ -14,7 +14,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // Renewals come every twenty minutes: who knows before, was told.
+    // Renewals occur every 20 minutes, so a holder that detects the loss sooner must have been notified.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
     private Peer _administrator = null!, _peer = null!;
@@ -24,7 +24,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _administrator = DisposeAfterTest(await Peer.OpenAsync(Server));
         _peer = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both processes hear of forced releases");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both processes are subscribed to forced releases");
     }
 
     [Theory]

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Administration;
 
-/// <summary>What a listing of the locks in Redis shows.</summary>
+/// <summary>Tests the results of listing the locks in Redis.</summary>
 [Tier.Redis]
 public sealed class ListTests : DedicatedRedisTestBase
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Deadlocks;
 
-/// <summary>What the search does in Redis, and what it does when Redis fails.</summary>
+/// <summary>Tests the Redis commands that deadlock detection sends, and its behavior when Redis fails.</summary>
 [Tier.Redis]
 public sealed class DeadlockSearchTests
 {

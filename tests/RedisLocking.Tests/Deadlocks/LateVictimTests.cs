@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Deadlocks;
 
-/// <summary>The default options in Redis. A report that the test writes stands for the other process of the cycle.</summary>
+/// <summary>Tests deadlock detection in Redis with the default options. The test writes a report that simulates the other process in the cycle.</summary>
 [Tier.System]
 public sealed class LateVictimTests
 {

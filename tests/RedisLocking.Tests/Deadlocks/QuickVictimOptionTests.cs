@@ -28,7 +28,7 @@ public sealed class QuickVictimOptionTests
         var configuration = Configuration(settings);
         using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
 
-        // The package has a generated binder. An application usually binds by reflection.
+        // The package uses a generated binder, whereas an application usually binds by reflection.
         services.GetRequiredService<IOptions<RedisLockOptions>>().Value.Deadlocks.QuickVictim.ShouldBe(isQuick);
         configuration.Get<RedisLockOptions>()!.Deadlocks.QuickVictim.ShouldBe(isQuick);
     }

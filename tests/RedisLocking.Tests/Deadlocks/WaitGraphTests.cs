@@ -89,7 +89,7 @@ public sealed class WaitGraphTests
         victims.ShouldBeGreaterThan(100);
     }
 
-    // Lets one caller after the other get its lock and finish.
+    // Returns the waits that remain after each caller that can acquire its lock has done so and finished.
     private static List<WaitRecord> Unfinished(List<WaitRecord> waits)
     {
         while (waits.Find(wait => waits.Count(other => other.Holds[0].Name == wait.Name) < wait.Permits) is { } finished)

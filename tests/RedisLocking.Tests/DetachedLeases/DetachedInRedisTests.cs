@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.DetachedLeases;
 
-/// <summary>Detached leases as Redis has them, beside waiters and transactions.</summary>
+/// <summary>Tests how detached leases are stored in Redis, and how they interact with waiters and transactions.</summary>
 [Tier.Redis]
 public sealed class DetachedInRedisTests : DedicatedRedisTestBase
 {
@@ -68,7 +68,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
 
         var first = (await _others.Locks.Attach(handle).CheckAsync().WithPatience()).ShouldNotBeNull();
         first.ShouldBeInRange(TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));
-        await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < first, "the time runs");
+        await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < first, "the remaining time decreases");
         (await _others.Locks.Attach(handle).RenewAsync().WithPatience()).ShouldBeTrue();
 
         (await _others.Locks.RivalOf(kind, "document:42").TryAcquireAsync()).ShouldBeNull();

@@ -1,6 +1,6 @@
 namespace RedisLocking.Tests.DetachedLeases;
 
-/// <summary>The locks of each kind, by a word that a test's name shows.</summary>
+/// <summary>Creates a lock of each kind from a string that can be used as theory data.</summary>
 internal static class KindsOfLocks
 {
     public static TheoryData<string> All => ["mutex", "reader", "writer", "permit"];
@@ -11,9 +11,9 @@ internal static class KindsOfLocks
         "reader" => locks.ReadLock(name, options),
         "writer" => locks.WriteLock(name, options),
         "permit" => locks.Semaphore(name, 1, options),
-        _ => throw new ArgumentException($"{kind} is no kind of lock.", nameof(kind)),
+        _ => throw new ArgumentException($"{kind} is not a valid lock kind.", nameof(kind)),
     };
 
-    /// <summary>A lock of the same name that the kind keeps out.</summary>
+    /// <summary>Returns a lock with the same name that conflicts with the specified kind.</summary>
     public static IDistributedLock RivalOf(this ILockProvider locks, string kind, LockName name) => locks.LockAs(kind == "reader" ? "writer" : kind, name);
 }

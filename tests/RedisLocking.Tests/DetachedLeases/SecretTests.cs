@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.DetachedLeases;
 
-/// <summary>Whoever reads the logs has no lease.</summary>
+/// <summary>Verifies that logs contain nothing that gives access to a detached lease.</summary>
 [Tier.Redis]
 public sealed class SecretTests
 {
@@ -19,16 +19,16 @@ public sealed class SecretTests
             new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log))
         {
             handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromMinutes(5)).WithPatience();
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "the process hears of forced releases");
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "the process is subscribed to forced releases");
             await using (var held = await locks.Attach(handle).HoldAsync().WithPatience())
             {
-                // Taken away from whoever holds it: the loss is logged, and the next renewal is refused.
+                // Force-release the lock, so that the loss is logged and the next renewal is rejected.
                 await locks.Administration.ForceReleaseAsync("document:42").WithPatience();
                 await held.Lost.CancelledAsync();
             }
 
             var failure = await Should.ThrowAsync<LockLostException>(() => locks.Attach(handle).HoldAsync().AsTask()).WithPatience();
-            log.LogError(failure, "An application logs handle {Handle} and what it was told", handle);
+            log.LogError(failure, "An application logs handle {Handle} and the exception", handle);
         }
 
         log.Lines.ShouldNotBeEmpty();

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.DetachedLeases;
 
-/// <summary>A lease is given to a handle, and the answer is lost, or somebody ends it meanwhile.</summary>
+/// <summary>Tests detaching a lease when the reply is lost or the lease is released concurrently.</summary>
 [Tier.System]
 public sealed class UnansweredDetachTests : UnansweredTests
 {
@@ -61,7 +61,7 @@ public sealed class UnansweredDetachTests : UnansweredTests
             }
             catch (LockLostException)
             {
-                // Released first.
+                // The release won the race.
             }
         }
 

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.DetachedLeases;
 
-/// <summary>A free lock is taken for a handle in one call, and the answer is lost.</summary>
+/// <summary>Tests acquiring a free lock as a detached lease in one call when the reply is lost.</summary>
 [Tier.System]
 public sealed class UnansweredHandleGrantTests : UnansweredTests
 {
@@ -46,7 +46,7 @@ public sealed class UnansweredHandleGrantTests : UnansweredTests
             {
                 if (number % 4 == 0)
                 {
-                    // Some hold it in the ordinary way, and may pass it on within their process.
+                    // Some workers use a regular lease, which can be passed to another waiter in the process.
                     await using var lease = await locks.Mutex("document:42").AcquireAsync(TimeSpan.FromMinutes(1));
                     await HoldAsync(lease.FencingToken);
                     continue;

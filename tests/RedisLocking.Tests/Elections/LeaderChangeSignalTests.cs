@@ -6,7 +6,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Elections;
 
-/// <summary>What is left of a signal after its observer has ended.</summary>
+/// <summary>Tests the state of a signal after its observer has stopped.</summary>
 [Tier.Redis]
 public sealed class LeaderChangeSignalTests(RedisServerFixture redis)
 {

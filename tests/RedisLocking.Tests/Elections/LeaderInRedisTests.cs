@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Elections;
 
-/// <summary>What a leader leaves in Redis, and what does not make one.</summary>
+/// <summary>Tests the keys that a leader writes to Redis, and the states that don't represent a leader.</summary>
 [Tier.Redis]
 public sealed class LeaderInRedisTests(RedisServerFixture redis)
 {
@@ -38,7 +38,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
-    // Its next renewal would be 20 minutes away.
+    // The next renewal isn't due for 20 minutes.
     [Fact]
     public async Task A_leader_whose_key_is_deleted_is_told_long_before_a_third_of_its_TTL()
     {
@@ -50,7 +50,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await leadership.Lost.CancelledAsync();
     }
 
-    // A guarded transaction watches the key, and would not be executed.
+    // A guarded transaction watches the key, so modifying the key would abort the transaction.
     [Fact]
     [Tier.System]
     public async Task Looking_whether_a_leader_still_has_its_key_does_not_touch_the_key()
@@ -73,7 +73,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).CampaignAsync("server-1").WithPatience();
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
 
-        // Each guard puts the next renewal off, so that none comes.
+        // Each guard postpones the next renewal, so no renewal occurs during the loop.
         for (var guard = 0; guard < 15; guard++)
         {
             var transaction = multiplexer.GetDatabase().CreateTransaction();
@@ -131,7 +131,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         var handle = await (await locks.Election("billing").CampaignAsync("1").WithPatience()).DetachAsync().WithPatience();
         var leadership = (IDetachedLeadership)locks.Attach(handle);
 
-        // One process has its number, and is given up on before what it proclaims has arrived; another one proclaims.
+        // One process reserves a revision and times out before its proclamation arrives. Another process then proclaims a value.
         var number = (await Server.CliAsync("EVAL", ElectionScripts.Number.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number;
         (await leadership.ProclaimAsync("3").WithPatience()).ShouldBeTrue();
         await Server.CliAsync("EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", $"{number}", "2", "30000");

@@ -50,7 +50,7 @@ public sealed class LeadershipSequenceTests
         _sequence.Look(Leader(11))!.Previous.ShouldBeNull();
     }
 
-    // Whatever is seen in whatever order, as after any number of failovers: what is told never goes back.
+    // After failovers, states can be observed in any order. The reported leader must never be older than one that was already reported.
     [Fact]
     public void Look_AnythingInAnyOrder_NeverTellsWhatIsOlder()
     {

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Elections;
 
-/// <summary>Observers depend on no message, and on no connection: what they missed, the next look finds.</summary>
+/// <summary>Verifies that observers don't depend on messages or on a connection, because the next poll detects any change that they missed.</summary>
 [Tier.Redis]
 public sealed class ObservingTests
 {
@@ -17,7 +17,7 @@ public sealed class ObservingTests
         await using var told = Observe(locks);
         (await NextAsync(told))!.Value.ShouldBe("a");
 
-        // As somebody with redis-cli would: no script runs that could tell.
+        // Change the key directly, as with redis-cli, so that no script publishes a notification.
         await server.CliAsync("HSET", Lock + ":leader", "value", "b", "revision", "2");
         (await NextAsync(told))!.Value.ShouldBe("b");
         await server.CliAsync("DEL", Lock);
@@ -70,7 +70,7 @@ public sealed class ObservingTests
         await using var afterwards = Providers.Open(server);
         await using var next = await afterwards.Election("billing").CampaignAsync("after").WithPatience();
 
-        // Without its data the server knows of nobody first.
+        // The server has lost its data, so the observer might first report that there's no leader.
         var change = await NextAsync(told) ?? await NextAsync(told);
         change!.Value.ShouldBe("after");
         change.FencingToken.ShouldBeGreaterThan(before.FencingToken);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Elections;
 
-/// <summary>The observers of one election share their calls. The clock stands still, so no interval makes up for a look that was missed.</summary>
+/// <summary>Verifies that the observers of an election share their Redis calls. The clock is frozen, so polling can't compensate for a missed read.</summary>
 [Tier.Redis]
 public sealed class SharedObservingTests : DedicatedRedisTestBase
 {
@@ -53,7 +53,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
             (await Task.WhenAll(all.Select(NextAsync))).ShouldAllBe(value => value == $"{round}");
         }
 
-        // One or two looks for those that joined, one for each round, and one if the client reports its second connection late.
+        // Expect one or two reads for the new observers, one for each round, and one more if the client reports its second connection late.
         (_proxy.ScriptCalls - calls).ShouldBeInRange(7, 9);
         (await CallsAsync("subscribe")).ShouldBe(subscriptions);
     }
@@ -137,7 +137,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
             (await NextAsync(fast)).ShouldBe(value);
         }
 
-        // A look starts only after all have got the result of the one before.
+        // A read starts only after all observers have received the result of the previous read.
         await using var later = await ObserveAsync("d");
 
         (await NextAsync(slow)).ShouldBe("d");
@@ -153,7 +153,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await using var fast = await ObserveAsync("b");
         await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
         await TellAsync();
-        await Eventually.BecomesTrueAsync(() => _log.Count("is unknown now") == 1, "the failed look was logged");
+        await Eventually.BecomesTrueAsync(() => _log.Count("is unknown now") == 1, "the failed read was logged");
 
         var next = NextAsync(slow);
         next.IsCompleted.ShouldBeFalse();
@@ -220,7 +220,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
             return new WeakReference(billing);
         });
 
-        // The reader, its timer and its subscription would each keep the name.
+        // The reader, its timer, and its subscription would each keep the name alive.
         await CollectedAsync(name);
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription has ended");
     }
@@ -239,7 +239,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         return observer.Current.Leader?.Value;
     }
 
-    // The observer has joined when this method returns its task.
+    // The observer has already joined by the time this method returns its task.
     private async Task<IAsyncEnumerator<LeadershipChange>> ObserveAsync(string? expected)
     {
         var observer = _locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
@@ -256,15 +256,15 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     private Task<RedisReply> TellAsync() => Server.CliAsync("PUBLISH", Channel, "v1");
 
-    /// <summary>Returns when Redis has run a look whose answer the proxy holds back.</summary>
+    /// <summary>Completes when Redis has executed a read whose reply the proxy is holding back.</summary>
     private async Task HoldLookAsync()
     {
-        // Answers come in order, so after this call no look that was counted is still on its way.
+        // Replies arrive in order, so after this call none of the counted reads is still in flight.
         var looks = await CallsAsync("evalsha") + 1;
         await _locks.Election("other").GetLeaderAsync().WithPatience();
         _proxy.HoldReplies();
         _time.Advance(Interval);
-        await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > looks, "Redis has run the look");
+        await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > looks, "Redis has executed the read");
     }
 
     private async Task<int> CallsAsync(string command) =>

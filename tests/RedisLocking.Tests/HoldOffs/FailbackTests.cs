@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.HoldOffs;
 
-/// <summary>Server A follows B, loses what B never got, and is promoted again under the same run id.</summary>
+/// <summary>Tests a failback: server A becomes a replica of B, loses the writes that B never received, and is promoted again with the same run ID.</summary>
 [Tier.System]
 public sealed class FailbackTests : IAsyncLifetime
 {

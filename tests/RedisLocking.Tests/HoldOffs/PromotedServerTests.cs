@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.HoldOffs;
 
-/// <summary>A replica that Sentinels promote: what it has is kept, and what it may not have is waited for.</summary>
+/// <summary>Verifies that a replica promoted by Sentinel keeps its replicated locks and waits for any other locks to expire.</summary>
 [Tier.System]
 public sealed class PromotedServerTests
 {
@@ -16,7 +16,7 @@ public sealed class PromotedServerTests
 
         await servers.FailoverAsync();
 
-        // One replica is left, so no two acknowledge anything any more.
+        // Only one replica remains, so two acknowledgments are no longer possible.
         await using var others = Open(servers, replicaAcks: 1);
         foreach (var name in (string[])["order:42", "another"])
             (await Should.ThrowAsync<LockUnavailableException>(() => others.Mutex(name).TryAcquireAsync().WithPatience())).Message.ShouldContain("grants nothing for another");

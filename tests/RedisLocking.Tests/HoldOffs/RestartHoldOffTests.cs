@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.HoldOffs;
 
-/// <summary>A server that was started, emptied or promoted grants nothing while somebody may still believe in a lock there.</summary>
+/// <summary>Verifies that a server that was restarted, flushed, or promoted grants no locks while a caller might still rely on a previous lease.</summary>
 [Tier.Redis]
 public sealed class RestartHoldOffTests
 {
@@ -217,7 +217,7 @@ public sealed class RestartHoldOffTests
         (thrown is null).ShouldBe(isRepeated);
     }
 
-    /// <summary>As if the server had been held off for as long as it must: the end that it has noted is now.</summary>
+    /// <summary>Simulates the end of the hold-off by moving its stored expiration time into the past.</summary>
     private static async Task MakeTimePassAsync(RedisServer server)
     {
         var mark = (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/');
@@ -232,7 +232,7 @@ public sealed class RestartHoldOffTests
         return locks;
     }
 
-    /// <summary>Long enough that no test sees its end unless it says so.</summary>
+    /// <summary>Opens a provider whose default hold-off is too long to expire during a test.</summary>
     private static RedisLockProvider Open(RedisServer server, TimeSpan? holdOff = null) => Providers.Open(server, options =>
         (options.RestartHoldOff, options.Ttl) = (holdOff ?? TimeSpan.FromMinutes(10), holdOff ?? TimeSpan.FromSeconds(20)));
 }

@@ -8,7 +8,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.HoldOffs;
 
-/// <summary>A hold-off on a server whose scripts may not call INFO.</summary>
+/// <summary>Tests the hold-off on a server that doesn't allow scripts to call INFO.</summary>
 [Tier.System]
 public sealed class ServerIdentityTests : IAsyncLifetime
 {

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Idempotency;
 
-/// <summary>The connection is cut under a call of the answer store.</summary>
+/// <summary>Tests the idempotency store when the connection drops during a call.</summary>
 [Tier.System]
 public sealed class CutAnswerStoreTests : DedicatedRedisTestBase
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Idempotency;
 
-/// <summary>One call takes the lock of a key and begins its records.</summary>
+/// <summary>Tests the single call that acquires the lock for an idempotency key and creates its records.</summary>
 [Tier.Redis]
 public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 {
@@ -21,7 +21,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         _network = TcpProxy.Start(redis.Server.Port);
         (_locks, _others) = (Open(_network.Endpoint), Open(redis.Server.ConnectionString));
 
-        // The first call finds out that the server has no hash slots, and the second loads the script.
+        // The first call detects that the server has no hash slots, and the second loads the script.
         await _locks.Answers.FindAsync("none");
         await (await TryAsync([], "first")).Lease!.DisposeAsync();
     }

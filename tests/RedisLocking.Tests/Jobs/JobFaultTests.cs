@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Jobs;
 
-/// <summary>The calls of a job are lost, repeated or late, and its lock is gone without the holder knowing it.</summary>
+/// <summary>Tests jobs whose Redis calls are lost, duplicated, or delayed, or whose lock is lost without the holder detecting it.</summary>
 [Tier.Redis]
 public sealed class JobFaultTests : DedicatedRedisTestBase
 {
@@ -106,7 +106,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         await Server.CliAsync("ACL", "SETUSER", "default", "-hmget");
         var call = _locks.Job("report", new() { MaxAttempts = 1 }).RunOnceAsync(Monday, (_, _) => Task.CompletedTask);
-        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || await RefusalsAsync() >= 3, "the read and two beginnings have failed");
+        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || await RefusalsAsync() >= 3, "the read and two starts have failed");
 
         await Server.CliAsync("ACL", "SETUSER", "default", "+hmget");
 

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Jobs;
 
-/// <summary>The record of a job among applications, and among processes of 0.3.0, which write version 1.</summary>
+/// <summary>Tests job records that are shared between applications, and with version 0.3.0 processes, which write format version 1.</summary>
 [Tier.Redis]
 public sealed class JobRecordTests : DedicatedRedisTestBase
 {
@@ -96,7 +96,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
 
     private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // The command of complete.lua in 0.3.0.
+    // Sends the command that complete.lua sends in version 0.3.0.
     private async Task CompleteAsVersion1Async(string occurrence) => await Server.CliAsync(
         "HMSET", Record, "started", occurrence, "attempts", "2", "holder", "old/1", "token", "7", "completed", occurrence, "winner", "7", "success",
         "1704074401500");

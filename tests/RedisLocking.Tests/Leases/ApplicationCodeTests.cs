@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Loggers, listeners and callbacks of the application that block or throw.</summary>
+/// <summary>Tests application loggers, listeners, and callbacks that block or throw.</summary>
 [Tier.System]
 public sealed class ApplicationCodeTests : IAsyncDisposable
 {
@@ -58,7 +58,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
         _network.HoldRequests();
         _application.Block();
 
-        // A large session gives up earlier, because cancelling its tokens takes time.
+        // A large session signals the loss earlier, because canceling its cancellation tokens takes time.
         await AdvanceAsync(Ttl - LeaseClock.Margin(Ttl) - TimeSpan.FromMilliseconds(inSession ? 100 : 0));
 
         lost.Count(token => token.IsCancellationRequested).ShouldBe(count);
@@ -133,6 +133,6 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> lockOf) =>
         Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await lockOf($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithPatience();
 
-    // Timers fire on the advancing thread, which would hang if they reached the application.
+    // Timers fire on the thread that advances the clock, which would hang if they called application code.
     private Task AdvanceAsync(TimeSpan by) => Task.Run(() => _time.Advance(by)).WithPatience();
 }

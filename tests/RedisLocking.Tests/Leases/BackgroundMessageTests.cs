@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Messages, and so the requests of MediatR, with <see cref="LockPolicy.ReleaseInBackground"/>.</summary>
+/// <summary>Tests message handlers, including MediatR request handlers, with <see cref="LockPolicy.ReleaseInBackground"/>.</summary>
 [Tier.Redis]
 public sealed class BackgroundMessageTests(RedisServerFixture redis)
 {

@@ -10,7 +10,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>With <see cref="RedisLockOptions.ReleaseInBackground"/>, disposal does not wait for Redis, and nothing else changes for the process.</summary>
+/// <summary>
+/// Verifies that with <see cref="RedisLockOptions.ReleaseInBackground"/>, disposal doesn't wait for Redis, and the process sees no other difference.
+/// </summary>
 [Tier.System]
 public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 {
@@ -155,7 +157,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         {
             for (var round = 0; round < 60; round++)
             {
-                // Calls that must be sent again lose their order.
+                // Calls that must be resent can be reordered.
                 if (worker == 0 && round % 10 == 0)
                     await Server.CliAsync("SCRIPT", "FLUSH");
                 var wanted = worker % 4 == 3 ? _locks.Mutex($"own:{worker}") : _locks.Semaphore(Name, Workers * 3 / 4);
@@ -279,7 +281,9 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         pinned.DisposeAsync().AsTask().IsCompleted.ShouldBeFalse();
     }
 
-    /// <summary>Disposes the lease, and makes a call that Redis runs before the release, because it has forgotten only the script of the release.</summary>
+    /// <summary>
+    /// Disposes the lease and makes a call that Redis executes before the release, because only the release script is missing from its cache.
+    /// </summary>
     private async Task<T> OvertakeAsync<T>(ILockLease lease, Func<Task<T>> call)
     {
         await Server.CliAsync("SCRIPT", "FLUSH");

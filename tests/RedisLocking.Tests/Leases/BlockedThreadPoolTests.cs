@@ -4,7 +4,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>A process whose thread pool has no free thread renews what it holds, or knows in time that it has lost it.</summary>
+/// <summary>Verifies that a process with an exhausted thread pool either renews its leases or detects their loss in time.</summary>
 [Tier.System]
 public sealed class BlockedThreadPoolTests
 {
@@ -58,7 +58,7 @@ public sealed class BlockedThreadPoolTests
         (await worker.NextLineAsync()).ShouldBe("blocked");
     }
 
-    // It is the last of three, and has done nothing for a second since it introduced itself.
+    // The spare client is the last of three connections, and has been idle for at least a second since its handshake.
     private static bool HasSpareClient(string clients) =>
         clients.Split('\n').Where(client => client.Contains(" name=RedisLocking ", StringComparison.Ordinal)).ToArray() is [_, _, var spare]
         && !spare.Contains(" idle=0 ", StringComparison.Ordinal);

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Redis transactions that depend on a lease: done while the lock is that lease's, and not at all afterwards.</summary>
+/// <summary>Verifies that a guarded Redis transaction executes while the lease holds the lock, and has no effect afterward.</summary>
 [Tier.System]
 public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLifetime
 {
@@ -52,7 +52,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         refused.Message.ShouldContain("in the logical database 0 of its server, and the transaction is in 3");
     }
 
-    // A holder that blocks there would keep the answers of all other calls waiting.
+    // A holder that blocked inside the client would delay the replies to all other calls.
     [Fact]
     public async Task What_awaits_the_guard_does_not_go_on_inside_of_the_client()
     {
@@ -60,7 +60,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var lease = await AcquireAsync(locks);
         var transaction = Database.CreateTransaction();
 
-        // Without a context, as in a service: the test's own would bring it to another thread anyway.
+        // Run without a synchronization context, as in a service. The test's context would move the continuation to another thread anyway.
         var callers = await Task.Run(async () =>
         {
             await lease.GuardAsync(transaction).ConfigureAwait(false);
@@ -163,7 +163,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         (await coming.WithPatience()).ShouldBeGreaterThan(0);
     }
 
-    // The value in Redis names the process's hold, which may pass from lease to lease: a pinned one must not.
+    // The value in Redis identifies the process's lock entry, which can normally pass from lease to lease. A pinned entry must not be passed.
     [Fact]
     public async Task A_transaction_of_a_released_lease_is_not_executed_for_the_next_holder_in_the_same_process()
     {
@@ -224,7 +224,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
                     return true;
                 }
             },
-            "the lease is lost by its longest hold");
+            "the lease is lost because MaxHold elapsed");
     }
 
     [Fact]
@@ -293,7 +293,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
 
     private async Task<long> TtlAsync() => (await Server.CliAsync("PTTL", Key)).Number;
 
-    /// <summary>Asks for the lock and gives up, again and again; how often.</summary>
+    /// <summary>Repeatedly waits for the lock and times out, and returns the number of attempts.</summary>
     private static async Task<int> ComeAndGoAsync(RedisLockProvider locks, CancellationToken done)
     {
         for (var times = 0; ; times++)

@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>A call reaches Redis when the lock has another holder than the one that it was meant for.</summary>
+/// <summary>Tests calls that reach Redis after the holder they were intended for has changed.</summary>
 [Tier.Redis]
 public sealed class LatePacketTests : UnansweredTests
 {

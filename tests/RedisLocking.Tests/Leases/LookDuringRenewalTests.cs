@@ -11,8 +11,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>
-/// After a failover, a session's locks are looked for at the new primary. A renewal that was sent to the former one may still be under way
-/// then, and its failure must not put the look off until the next renewal.
+/// After a failover, a session's locks are verified on the new primary. A renewal that was sent to the previous primary might still be in flight, and
+/// its failure must not postpone the check until the next renewal.
 /// </summary>
 [Tier.Unit]
 public sealed class LookDuringRenewalTests : IDisposable
@@ -75,7 +75,7 @@ public sealed class LookDuringRenewalTests : IDisposable
 
         End(answered);
         if (answered)
-            _hold.Until.ShouldBe(LeaseClock.Deadline(sent, Ttl), "the TTL counts from when the call was sent that Redis answered");
+            _hold.Until.ShouldBe(LeaseClock.Deadline(sent, Ttl), "the TTL is measured from when the successful call was sent");
         _time.Advance(Slot);
 
         _store.Sent.ShouldBe(2);
@@ -95,14 +95,16 @@ public sealed class LookDuringRenewalTests : IDisposable
             _hold.OnFailure(new StoreFailure("the client was closed", mayHaveRun: false, innerException: null));
     }
 
-    /// <summary>Answers when the test says so.</summary>
+    /// <summary>A fake store whose replies are supplied by the test.</summary>
     private sealed class Store(MonotonicClock clock, LeaseHost host) : IHoldOwner, ICallQueue
     {
         private TimeSpan _sentAt;
 
         public int Sent { get; private set; }
 
-        /// <summary>Done once, between the arrival of an answer and its end: the hold asks for its kind there, to count the renewal.</summary>
+        /// <summary>
+        /// Gets or sets an action that runs once while a reply is being handled, when the entry reads <see cref="Kind"/> to count the renewal.
+        /// </summary>
         public Action? WhileHandled { get; set; }
 
         public LeaseHost Host => host;

@@ -2,13 +2,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>A holder whose Redis is gone knows it before anybody else can have the lock.</summary>
+/// <summary>Verifies that a holder that can't reach Redis detects the loss before another caller can acquire the lock.</summary>
 [Tier.System]
 public sealed class LossTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1.5);
 
-    // It has the largest margin, a second. The guarantee needs processor time within it, and other tests share this process.
+    // This TTL has the maximum margin, one second. The guarantee requires CPU time within the margin, and other tests share this process.
     private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(20);
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class LossTests
         await using var locks = Providers.Open(server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(2)));
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
-        // A renewal is due at 4 s, is given up at 6 s, and is tried again every 400 ms from then on.
+        // A renewal is due at 4 s, times out at 6 s, and is then retried every 400 ms.
         server.Pause();
         await Task.Delay(TimeSpan.FromSeconds(6.5));
         server.Resume();
@@ -84,7 +84,7 @@ public sealed class LossTests
         using var release = new ManualResetEventSlim();
         var isBlocking = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // On another thread, because an answer that comes before the await would block the test's own.
+        // Use another thread, because a reply that arrives before the await would block the test thread.
         var blocking = Task.Run(BlockAfterAcquireAsync);
         await isBlocking.Task.WithPatience();
 

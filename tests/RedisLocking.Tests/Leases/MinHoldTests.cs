@@ -7,14 +7,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>The rest of a MinHold lives in Redis, where no lost, late or repeated call changes it.</summary>
+/// <summary>Verifies that the remainder of a minimum hold time is stored in Redis, and that lost, delayed, or duplicate calls don't change it.</summary>
 [Tier.Redis]
 public sealed class MinHoldTests : UnansweredTests
 {
     private const string Key = "locks:{job}";
     private const string Released = "/released-";
 
-    // Shorter than the TTL, so that the expiry tells the rest from the lease.
+    // Shorter than the TTL, so that the expiration time distinguishes the MinHold remainder from the lease.
     private static readonly LeaseOptions TenMinutes = new() { MinHold = TimeSpan.FromMinutes(10) };
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class MinHoldTests : UnansweredTests
 
         await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithPatience());
 
-        await Eventually.BecomesTrueAsync(() => Peer.Locks.Sweeping == 0, "the release was repeated");
+        await Eventually.BecomesTrueAsync(() => Peer.Locks.Sweeping == 0, "the release was retried");
         await ShouldKeepTheRestAsync();
         await lost.DeliverAsync().WithPatience();
         await ShouldKeepTheRestAsync();
@@ -104,7 +104,7 @@ public sealed class MinHoldTests : UnansweredTests
     [NotOnGarnet]
     public async Task Several_locks_that_get_no_handle_keep_nothing()
     {
-        // Only the detach of the permit needs ZSCORE, so Redis refuses it after both locks were granted.
+        // Only detaching the permit needs ZSCORE, so Redis rejects it after both locks have been acquired.
         var both = Peer.Locks.AllOf(Peer.Locks.Mutex("job", TenMinutes), Peer.Locks.Semaphore("other", 1, TenMinutes));
         await Server.CliAsync("ACL", "SETUSER", "default", "-zscore");
 

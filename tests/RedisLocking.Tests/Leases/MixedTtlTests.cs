@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Leases with different TTLs share the call that renews them.</summary>
+/// <summary>Verifies that leases with different TTLs are renewed in the same call.</summary>
 [Tier.System]
 public sealed class MixedTtlTests
 {

@@ -3,7 +3,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>No new grants, waiters leave, Lost is signalled; a lease is released when its owner ends, else by its TTL.</summary>
+/// <summary>
+/// Verifies that shutdown rejects new acquisitions, fails waiters, and signals Lost. A lease is released when its owner finishes, and otherwise
+/// expires.
+/// </summary>
 [Tier.System]
 public sealed class ShutdownTests(RedisServerFixture redis)
 {
@@ -94,7 +97,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
         var locks = Providers.Open(network.Endpoint, options => options.OperationDeadline = TimeSpan.FromMinutes(1));
         var lease = await locks.Mutex("held").AcquireAsync(TimeSpan.FromSeconds(30));
 
-        // The answer to the release is lost, so its id is swept, which waits for a connection until its deadline.
+        // The reply to the release is lost, so the lease ID is swept. The sweep waits for a connection until its deadline.
         var cut = network.CutAfterNextRequestContaining("{held}");
         await network.RefuseConnectionsAsync();
         await Should.ThrowAsync<LockUnavailableException>(async () => await lease.ReleaseAsync());

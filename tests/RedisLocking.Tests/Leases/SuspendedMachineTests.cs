@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>While a machine is suspended, its timestamps and timers stand still. Only its wall clock shows the missing time.</summary>
+/// <summary>Tests a suspended machine, whose timestamps and timers are paused. Only the wall clock shows how much time has passed.</summary>
 [Tier.Redis]
 public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLifetime
 {

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>
-/// The connection of an application that makes transactions. Before it sends one, the client waits for the answers to its conditions, for as long as
-/// <c>syncTimeout</c>, which is a second, and gives the transaction up when they take longer: on a busy machine they do.
+/// Creates the connection of an application that uses transactions. Before the client sends a transaction, it waits up to <c>syncTimeout</c> for the
+/// replies to its conditions, and then aborts it. The default is too short for a busy machine.
 /// </summary>
 internal static class TransactionClient
 {

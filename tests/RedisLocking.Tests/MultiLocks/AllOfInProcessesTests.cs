@@ -5,7 +5,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.MultiLocks;
 
-/// <summary>Two locks that are taken in opposite orders.</summary>
+/// <summary>Tests two locks that are requested in opposite orders.</summary>
 [Tier.System]
 public sealed class AllOfInProcessesTests(ITestOutputHelper output)
 {
@@ -24,7 +24,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
         var workers = await Task.WhenAll(processes.Select((process, index) => LoopingWorker.BeginAsync(process, "allof:a:b", seed: index * 100, tasks: 8, Length, Hold, Ttl)));
         try
         {
-            // A worker is through when all of its tasks are: nobody waits for the other for good.
+            // A worker finishes only when all its tasks have finished, which shows that there's no deadlock.
             var histories = await Task.WhenAll(workers.Select(worker => worker.HistoryAsync()));
 
             var all = histories.SelectMany(history => history).ToArray();

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.MultiLocks;
 
-/// <summary>The one call for several locks, and what meets it on the way.</summary>
+/// <summary>Tests the single call that acquires multiple locks, including faults and concurrent calls.</summary>
 [Tier.System]
 public sealed class JointCallTests : DedicatedRedisTestBase
 {

@@ -3,13 +3,16 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.MultiLocks;
 
-/// <summary>One who waits for several locks goes from queue to queue, and its time and its cancellation go with it.</summary>
+/// <summary>Verifies that the timeout and cancellation token of a caller that waits for multiple locks apply as it moves between queues.</summary>
 [Tier.Redis]
 public sealed class JointWaitTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
 
-    /// <summary>While a lock is passed on, the clock is read before the waiter leaves its first queue, between the queues, and when it is in the second one.</summary>
+    /// <summary>
+    /// The clock read at which to interrupt. While a lock is passed, the clock is read before the waiter leaves its first queue, between the queues,
+    /// and after it joins the second queue.
+    /// </summary>
     public static readonly TheoryData<int> Reads = [.. Enumerable.Range(1, 16)];
 
     private readonly InterruptedTime _time = new();
@@ -17,7 +20,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
 
     public override async ValueTask InitializeAsync()
     {
-        // Nobody measures them: where each lock is measured, each is waited for by itself.
+        // These providers have no metrics listener. When individual locks are measured, each lock is waited for separately.
         await base.InitializeAsync();
         _others = DisposeAfterTest(Open());
         _locks = DisposeAfterTest(Open());
@@ -83,7 +86,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
         await UntilFreeAsync("a");
     }
 
-    // Waits end by the clock and by cancellation at any moment: also while they go from one queue to the next.
+    // A wait can time out or be canceled at any moment, including while it moves from one queue to the next.
     [Fact]
     [Tier.System]
     public async Task Whenever_a_wait_ends_it_ends_everywhere()
@@ -129,13 +132,13 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     }
 
     private Task UntilFreeAsync(string name) =>
-        Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 0, "nobody holds it");
+        Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 0, "the lock is free");
 
     private RedisLockProvider Open(TimeProvider? time = null) => new(new RedisLockOptions { ConnectionString = Server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * Wait }, time);
 
     /// <summary>
-    /// A clock that stands, and has something else done at one of its readings before that goes on: on another thread, which may have to wait
-    /// for a gate that the reader is in.
+    /// A frozen clock that runs an action during one of its reads. The action runs on another thread, because it might have to wait for a gate that
+    /// the reading thread holds.
     /// </summary>
     private sealed class InterruptedTime : TimeProvider
     {

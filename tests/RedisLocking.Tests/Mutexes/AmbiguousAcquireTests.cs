@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>An acquire whose answer is lost ends owned or swept, never stuck for a TTL.</summary>
+/// <summary>Verifies that an acquire whose reply is lost is either recovered or swept, and never blocks the lock for a full TTL.</summary>
 [Tier.System]
 public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
 {
@@ -61,7 +61,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
         _proxy.PassReplies();
 
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was given back");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
         await Eventually.BecomesTrueAsync(() => _locks.Sweeping == 0, "nothing is swept any more");
     }
 

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>Compare before every delete and every expire: what is not ours is never touched.</summary>
+/// <summary>Verifies that every delete and expire compares the value first, so that a key that another owner wrote is never modified.</summary>
 [Tier.Redis]
 public sealed class ForeignLockTests(RedisServerFixture redis)
 {
@@ -22,7 +22,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await Server.CliAsync("DEL", Key);
 
-        // A third of the TTL is a second; the bound leaves room for a machine that is busy, not for the TTL.
+        // A third of the TTL is one second. The bound allows for a busy machine but is still less than the TTL.
         (await lease.UntilLostAsync(TimeSpan.FromSeconds(10))).ShouldBeLessThan(Ttl * 0.9);
 
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>What an operator sees with <c>redis-cli</c>.</summary>
+/// <summary>Tests the data that an operator sees in <c>redis-cli</c>.</summary>
 [Tier.Redis]
 public sealed class LayoutTests(RedisServerFixture redis)
 {

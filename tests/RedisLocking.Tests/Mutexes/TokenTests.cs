@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>Tokens rise, whatever happens to the counter.</summary>
+/// <summary>Verifies that fencing tokens increase regardless of what happens to the counter.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class TokenTests
 {

@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>A Redis that cannot or will not: always <see cref="LockUnavailableException"/>, in time, saying why, and nothing is left behind.</summary>
+/// <summary>
+/// Verifies that an unusable Redis server always causes a timely <see cref="LockUnavailableException"/> that states the reason, and that no keys are
+/// left behind.
+/// </summary>
 [Tier.System]
 public sealed class UnusableRedisTests
 {
@@ -49,7 +52,7 @@ public sealed class UnusableRedisTests
             server.Resume();
         }
 
-        // The call ran when the server woke; nobody holds its lock, so it is swept.
+        // The call ran when the server resumed. No caller holds the resulting lock, so it's swept.
         await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"] or [], "the late grant was swept");
     }
 
@@ -71,7 +74,7 @@ public sealed class UnusableRedisTests
         server.Pause();
         try
         {
-            // The wait ends long before the answer is given up; nobody knows, and it must not be told a conflict.
+            // The wait expires long before the call times out. The state of the lock is unknown, so the caller must not get a conflict.
             waiting ??= locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(50)).AsTask();
             await Should.ThrowAsync<LockUnavailableException>(() => waiting.WaitAsync(TimeSpan.FromSeconds(30)));
         }
@@ -88,16 +91,16 @@ public sealed class UnusableRedisTests
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
-        // If its first attempt times out, version 2 of the client reports that timeout for good. On a busy machine, the client
-        // can miss the refusal and wait for the whole timeout, once for each of its first attempts.
+        // If its first attempt times out, version 2 of the client keeps reporting that timeout. On a busy machine, the client can miss the rejection
+        // and wait for the whole timeout, once for each of its initial attempts.
         await using var locks = Open($"{server.Endpoint},connectTimeout=15000,connectRetry=1{given}");
 
-        // The client needs some attempts to find out. After a single one it may only know that it could not connect.
+        // The client needs multiple attempts to detect the cause. After one attempt, it might report only that it couldn't connect.
         var message = "";
         await Eventually.BecomesTrueAsync(
             async () => (message = await FailsAsync(locks)) is var said
                 && (said.Contains("set password=", StringComparison.Ordinal) || said.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal)),
-            "the message says what to set, or that the client could not connect",
+            "the message identifies the missing setting or reports the connection failure",
             TimeSpan.FromMinutes(1));
 
         message.ShouldNotContain("wrong-one");
@@ -142,7 +145,7 @@ public sealed class UnusableRedisTests
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await server.CliAsync("CONFIG", "RESETSTAT");
         var acquire = locks.Mutex("order:42").TryAcquireAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await ScriptCallsAsync(server)) >= 3, "the call is repeated");
+        await Eventually.BecomesTrueAsync(async () => (await ScriptCallsAsync(server)) >= 3, "the call is retried");
 
         server.Pause();
         try
@@ -161,7 +164,8 @@ public sealed class UnusableRedisTests
     [Fact]
     public async Task Loading_its_data_is_waited_for_or_told_and_never_a_conflict()
     {
-        // 10,000 keys, each delayed by 20 µs and a system call: about a second of -LOADING, on connections that stay. It answers only every so many bytes of them.
+        // Loading 10,000 keys, each delayed by 20 µs and a system call, causes about a second of -LOADING on connections that stay open. While
+        // loading, the server responds only once per configured number of bytes.
         await using var server = await RedisServer.StartAsync();
         Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "A server before Redis 7.0 does not know the option enable-debug-command.");
         await server.RestartAsync("--key-load-delay", "20", "--enable-debug-command", "yes", "--loading-process-events-interval-bytes", "1024");
@@ -177,7 +181,7 @@ public sealed class UnusableRedisTests
         }
         catch (LockUnavailableException unavailable)
         {
-            // The client drops the connection on -LOADING: then nobody knows what became of a call that was on it.
+            // The client drops the connection on -LOADING, so the outcome of a call that was in flight is unknown.
             unavailable.Message.ShouldContain("'meanwhile'");
         }
 
@@ -233,7 +237,7 @@ public sealed class UnusableRedisTests
 
     private static async Task<string> FailsAsync(RedisLockProvider locks)
     {
-        // Asking with a wait and without: neither may take a store that is down for a conflict.
+        // Try with and without a wait. Neither call may report an outage as a conflict.
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(5)).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         failure.Name.Value.ShouldBe("order:42");

@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>As <c>AmbiguousAcquireTests</c>, of a reader, a writer and a permit: what has no answer ends owned or swept.</summary>
+/// <summary>
+/// Verifies that an acquire of a read lock, write lock, or permit whose reply is lost is either recovered or swept. See also
+/// <c>AmbiguousAcquireTests</c>.
+/// </summary>
 [Tier.System]
 public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 {

@@ -22,7 +22,7 @@ public sealed class DowngradeRaceTests
             var downgrading = writer.DowngradeAsync().AsTask();
             await Eventually.BecomesTrueAsync(async () => (await server.HoldersAsync("locks:{catalog}")) is [var only] && only != writer.LeaseId, "the downgrade has run");
 
-            // The answer is lost. When the connection is back, the writer is renewed and the downgrade is asked after: in whatever order.
+            // The reply is lost. After reconnecting, the writer's renewal and the downgrade's recovery can run in either order.
             await peer.CutOffAsync();
             time.Advance(TimeSpan.FromSeconds(12));
             peer.Network.PassReplies();

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Redis transactions that depend on the lease of a writer.</summary>
+/// <summary>Tests Redis transactions that are guarded by a write lease.</summary>
 [Tier.System]
 public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetime
 {

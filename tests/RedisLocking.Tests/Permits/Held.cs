@@ -2,14 +2,19 @@ using System.Globalization;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>A lease, as its holder saw it: from after its grant until before its end, on one clock for all processes.</summary>
+/// <summary>
+/// Represents a lease as its holder observed it, from just after acquisition until just before release, on a clock that all processes share.
+/// </summary>
 internal sealed record Held(string Kind, long Token, long Asked, long From, long Until)
 {
     public bool IsWriter => Kind == "write";
 
     public TimeSpan Waited => TimeProvider.System.GetElapsedTime(Asked, From);
 
-    /// <summary>Reads what a process wrote. What it held when it was killed ended then; what was lost counts for a moment only.</summary>
+    /// <summary>
+    /// Parses the output of a worker process. A lease that was held when the process was killed ends at that time, and a lost lease has zero
+    /// duration.
+    /// </summary>
     public static IReadOnlyList<Held> Parse(IEnumerable<string> lines, long? killedAt)
     {
         var held = new Dictionary<string, Held>();
@@ -27,11 +32,11 @@ internal sealed record Held(string Kind, long Token, long Asked, long From, long
                     held[id] = held[id] with { Until = held[id].From };
                     break;
                 default:
-                    throw new InvalidDataException($"The worker said '{line}'.");
+                    throw new InvalidDataException($"The worker wrote an unexpected line: '{line}'.");
             }
         }
 
-        // Its clock was read before the kill, and a last grant may have come in between.
+        // The kill time was read before the kill, so a final acquisition might have occurred after it.
         return [.. held.Values.Select(one => one.Until < one.From ? one with { Until = one.From } : one)];
 
         static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

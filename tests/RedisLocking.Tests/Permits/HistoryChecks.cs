@@ -1,9 +1,9 @@
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>What must be true of all that was ever held of one lock.</summary>
+/// <summary>Provides assertions over the complete lease history of a lock.</summary>
 internal static class HistoryChecks
 {
-    /// <summary>How many held at once at most.</summary>
+    /// <summary>Returns the maximum number of concurrent holders.</summary>
     public static int MostAtOnce(this IEnumerable<Held> history)
     {
         var (now, most) = (0, 0);
@@ -13,7 +13,7 @@ internal static class HistoryChecks
         return most;
     }
 
-    /// <summary>Whoever is alone met nobody.</summary>
+    /// <summary>Asserts that no exclusive lease overlaps another lease.</summary>
     public static void ShouldBeAlone(this IReadOnlyCollection<Held> history, Func<Held, bool> isAlone)
     {
         Held? longest = null, longestAlone = null;
@@ -21,7 +21,7 @@ internal static class HistoryChecks
         {
             var before = isAlone(held) ? longest : longestAlone;
             if (before is not null)
-                before.Until.ShouldBeLessThanOrEqualTo(held.From, $"{before} met {held}");
+                before.Until.ShouldBeLessThanOrEqualTo(held.From, $"{before} overlaps {held}");
             longest = Later(longest, held);
             longestAlone = isAlone(held) ? Later(longestAlone, held) : longestAlone;
         }
@@ -29,7 +29,10 @@ internal static class HistoryChecks
         static Held Later(Held? one, Held other) => one is not null && one.Until >= other.Until ? one : other;
     }
 
-    /// <summary>Whoever asked after another one was granted has the greater token; and a writer a greater one than all before it, and a smaller one than all after it.</summary>
+    /// <summary>
+    /// Asserts that a lease that was requested after another was acquired has a greater token, and that a writer's token is greater than all previous
+    /// tokens and less than all later ones.
+    /// </summary>
     public static void ShouldHaveRisingTokens(this IReadOnlyCollection<Held> history)
     {
         history.Select(held => held.Token).ShouldBeUnique();
@@ -39,13 +42,13 @@ internal static class HistoryChecks
         {
             for (; granted.TryPeek(out var before) && before.From < held.Asked; granted.Dequeue())
                 greatest = Math.Max(greatest, before.Token);
-            held.Token.ShouldBeGreaterThan(greatest, $"{held} asked after that was granted");
+            held.Token.ShouldBeGreaterThan(greatest, $"{held} was requested after that token was issued");
         }
 
         var (last, lastWriter) = (0L, 0L);
         foreach (var held in history.OrderBy(held => held.From))
         {
-            held.Token.ShouldBeGreaterThan(held.IsWriter ? last : lastWriter, $"{held} came after that");
+            held.Token.ShouldBeGreaterThan(held.IsWriter ? last : lastWriter, $"{held} was acquired after that token was issued");
             last = Math.Max(last, held.Token);
             lastWriter = held.IsWriter ? held.Token : lastWriter;
         }

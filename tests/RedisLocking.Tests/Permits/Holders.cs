@@ -4,19 +4,19 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Who holds a lock that several may hold at once, as the server sees it.</summary>
+/// <summary>Inspects the holders of a shared lock on the Redis server.</summary>
 internal static class Holders
 {
-    // A reader or writer who came to a lock that nobody held stands alone: a string, until somebody else asks for the lock.
+    // A reader or writer that acquires a free lock is stored as a string until another caller requests the lock.
     private const string HoldersOf = "return redis.call('MGET', KEYS[1])[1] and redis.call('MGET', KEYS[1]) or redis.call('ZRANGE', KEYS[1], 0, -1)";
     private const string LeftOf = "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('PTTL', KEYS[1])";
     private const string Expire = "return redis.call('MGET', KEYS[1])[1] and redis.call('DEL', KEYS[1]) or redis.call('ZADD', KEYS[1], 'XX', 1, ARGV[1])";
 
-    /// <summary>The lease ids, the one that ends first in front.</summary>
+    /// <summary>Returns the lease IDs in order of expiration.</summary>
     public static async Task<IReadOnlyList<string>> HoldersAsync(this RedisServer server, string lockKey) =>
         [.. (await server.CliAsync("EVAL", HoldersOf, "1", lockKey)).Texts.Select(id => id!).Where(id => !id.StartsWith("size/", StringComparison.Ordinal))];
 
-    /// <summary>How long the lease lasts unless it is renewed.</summary>
+    /// <summary>Returns the time until the lease expires unless it's renewed.</summary>
     public static async Task<TimeSpan> LeftAsync(this RedisServer server, string lockKey, string leaseId)
     {
         if ((await server.CliAsync("TYPE", lockKey)).Text == "string")
@@ -26,16 +26,16 @@ internal static class Holders
         return TimeSpan.FromMilliseconds(ends) - TimeSpan.FromSeconds(now[0]) - TimeSpan.FromMicroseconds(now[1]);
     }
 
-    /// <summary>The lease ends now by the server's clock, as if its holder had died.</summary>
+    /// <summary>Expires the lease on the server, as if its holder had crashed.</summary>
     public static Task ExpireAsync(this RedisServer server, string lockKey, string leaseId) => server.CliAsync("EVAL", Expire, "1", lockKey, leaseId);
 
-    /// <summary>Returns when these are the holders.</summary>
+    /// <summary>Waits until the lock is held by exactly the specified leases.</summary>
     public static Task UntilHeldAsAsync(this RedisServer server, string lockKey, params string[] leaseIds) =>
         Eventually.BecomesTrueAsync(
             async () => (await server.HoldersAsync(lockKey)).Order(StringComparer.Ordinal).SequenceEqual(leaseIds.Order(StringComparer.Ordinal)),
             $"{lockKey} is held by [{string.Join(", ", leaseIds)}]");
 
-    /// <summary>Returns the lease id with which that process holds the lock, when it does.</summary>
+    /// <summary>Waits until the process holds the lock, and returns its lease ID.</summary>
     public static async Task<string> UntilOneHoldsAsync(this RedisServer server, string lockKey, Peer peer)
     {
         string? held = null;
@@ -45,7 +45,7 @@ internal static class Holders
         return held!;
     }
 
-    /// <summary>Returns when nothing is left but the counter.</summary>
+    /// <summary>Waits until the token counter is the only remaining key.</summary>
     public static Task UntilNothingIsLeftAsync(this RedisServer server) =>
         Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "nothing is left");
 }

@@ -3,7 +3,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>A process whose tasks take locks over and over, and what it held.</summary>
+/// <summary>Represents a worker process whose tasks repeatedly acquire locks, and records the leases that it held.</summary>
 internal sealed class LoopingWorker : IAsyncDisposable
 {
     private readonly WorkerProcess _process;
@@ -16,11 +16,11 @@ internal sealed class LoopingWorker : IAsyncDisposable
         _lines = Task.Run(ReadAsync);
     }
 
-    /// <summary>Starts a process of its own; see <c>Loop.cs</c> of the worker for the words.</summary>
+    /// <summary>Starts a new worker process. See the worker's <c>Loop.cs</c> for the meaning of the arguments.</summary>
     public static async Task<LoopingWorker> StartAsync(RedisServer server, string what, int seed, int tasks, TimeSpan length, TimeSpan hold, TimeSpan ttl) =>
         await BeginAsync(await WorkerProcess.StartAsync(server), what, seed, tasks, length, hold, ttl);
 
-    /// <summary>The same in a process that is started already, so that several begin at once.</summary>
+    /// <summary>Starts the loop in a running process, so that multiple workers can start concurrently.</summary>
     public static async Task<LoopingWorker> BeginAsync(WorkerProcess process, string what, int seed, int tasks, TimeSpan length, TimeSpan hold, TimeSpan ttl)
     {
         await process.SendAsync(FormattableString.Invariant(
@@ -28,14 +28,14 @@ internal sealed class LoopingWorker : IAsyncDisposable
         return new LoopingWorker(process);
     }
 
-    /// <summary>Until now it lived, and what it held counts.</summary>
+    /// <summary>Kills the process. Its leases are considered held until this call.</summary>
     public Task KillAsync()
     {
         _killedAt = TimeProvider.System.GetTimestamp();
         return _process.KillAsync();
     }
 
-    /// <summary>What it held, when it is through or killed.</summary>
+    /// <summary>Returns the leases that the worker held, after it finishes or is killed.</summary>
     public async Task<IReadOnlyList<Held>> HistoryAsync() => Held.Parse(await _lines, _killedAt);
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>What can cross a pass inside the process.</summary>
+/// <summary>Tests operations that race with passing a lock within the process.</summary>
 [Tier.System]
 public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(redis)
 {
@@ -66,7 +66,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
     [InlineData("detach")]
     public async Task A_writer_that_is_released_while_Redis_replaces_it_is_not_passed_on(string change)
     {
-        // After the first pass there are tokens, so the second one would need no answer.
+        // After the first pass, tokens are reserved, so a second pass wouldn't need a reply from Redis.
         var first = await WaitAsync(Here, "write");
         var (passing, waiting) = (WaitAsync(Here, "write"), WaitAsync(Here, "write"));
         await first.DisposeAsync();

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Within the budget, a permit or a writer's lock goes to the next local waiter that asked for the same.</summary>
+/// <summary>Verifies that within the pass budget, a permit or write lock is passed to the next local waiter that made the same request.</summary>
 [Tier.Redis]
 public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
 {
@@ -40,7 +40,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         await holder.DisposeAsync();
         holder = await first;
 
-        // Detaching is a grant. Tokens for the eight are left, and so are their places, which the next waiters inherit.
+        // Detaching issues a new token. The tokens reserved for the eight waiters remain, as do their queue entries, which the next waiters inherit.
         var detached = Elsewhere.Locks.Attach(await other.DetachAsync());
         var later = Enumerable.Range(0, 4).Select(_ => UseAsync(WaitAsync(Here, "semaphore", permits: 2))).ToArray();
         await cancellation.CancelAsync();
@@ -103,7 +103,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         if (newSize is { } size)
             (await LockOf(Elsewhere, "semaphore", size).TryAcquireAsync().WithPatience()).ShouldBeNull();
 
-        // Each waiter arrives after the last call for tokens, and so needs another.
+        // Each waiter arrives after the last token request, so it needs a new request.
         for (var round = 1; round <= 3 && Here.HandOffs("local", "semaphore") == round - 1; round++)
         {
             var waiting = WaitAsync(Here, "semaphore", permits: 2);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Waiters that have no place of their own in Redis.</summary>
+/// <summary>Tests waiters that don't have a dedicated queue entry in Redis.</summary>
 [Tier.Redis]
 public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
 {
@@ -12,7 +12,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     [Fact]
     public async Task More_readers_than_places_enter_together_before_the_writer_of_another_process()
     {
-        // A hold that was taken without a wait is not passed on.
+        // A lock that was acquired without waiting isn't passed within the process.
         var holder = await LockOf(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithPatience();
         var reading = Enumerable.Range(0, 300).Select(index => WaitAsync(Here, "read", options: new LeaseOptions { Owner = $"{index / 7}" })).ToArray();
         await Server.UntilQueuedAsync(Key, places: 64);

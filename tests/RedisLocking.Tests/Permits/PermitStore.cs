@@ -13,7 +13,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>The scripts of <c>Permits/</c> at their contract, for lease ids of processes that exist only as ids.</summary>
+/// <summary>Calls the scripts in <c>Permits/</c> directly, using the lease IDs of simulated processes.</summary>
 internal sealed class PermitStore : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = Patience.ForCall;
@@ -45,10 +45,13 @@ internal sealed class PermitStore : IAsyncDisposable
 
     public static string Id(string process, string lease) => $"v1/machine/1/{process}/{lease}";
 
-    /// <summary>The token, or less than 0: it is held for so many ms. Does not join the queue.</summary>
+    /// <summary>
+    /// Tries to acquire the lock without joining the queue. Returns the token, or the negated number of milliseconds for which the lock is still
+    /// held.
+    /// </summary>
     public Task<long> AcquireAsync(string id, int ttl = 60_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, Tokens: 1));
 
-    /// <summary>Same, for callers that are willing to wait. Separate calls could reach Redis in any order.</summary>
+    /// <summary>Acquires the lock or joins the queue for all IDs in one call, because separate calls could reach Redis in any order.</summary>
     public async Task<AskReply[]> JoinInOneCallAsync(params string[] ids)
     {
         var replies = await _store.RunAsync(
@@ -70,16 +73,16 @@ internal sealed class PermitStore : IAsyncDisposable
     public Task<ExtendReply> ExtendAsync(string id, params string[] otherIds) =>
         _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline, otherIds);
 
-    /// <summary>Who holds it, the one whose lease ends first in front.</summary>
+    /// <summary>Returns the holders in order of expiration.</summary>
     public async Task<string[]> HoldersAsync() =>
         [.. await Server.HoldersAsync(Keys.Lock)];
 
     public async Task<string[]> WaitersAsync() => [.. await Server.PlacesAsync(Keys.Lock)];
 
-    /// <summary>The lease ends now by the server's clock, as if its holder had died.</summary>
+    /// <summary>Expires the lease on the server, as if its holder had crashed.</summary>
     public Task ExpireAsync(string id) => Server.ExpireAsync(Keys.Lock, id);
 
-    /// <summary>Whoever has ids of that process listens.</summary>
+    /// <summary>Subscribes to the wake channel of the specified process.</summary>
     public async Task<RespConnection> ListenAsync(string process)
     {
         var subscriber = await Server.ConnectAsync();

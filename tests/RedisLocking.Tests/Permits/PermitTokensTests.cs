@@ -2,7 +2,7 @@ using RedisLocking.Contention;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>A hold with the token 20 has reserved the tokens from 100 on, when ten waiters had arrived.</summary>
+/// <summary>Each test starts after an entry with token 20 has reserved tokens starting at 100 for ten waiters.</summary>
 [Tier.Unit]
 public sealed class PermitTokensTests
 {

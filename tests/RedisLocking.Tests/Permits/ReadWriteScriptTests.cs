@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Readers and writers in Redis.</summary>
+/// <summary>Tests the Redis scripts for read and write locks.</summary>
 [Tier.Redis]
 public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifetime
 {
@@ -53,7 +53,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Acquire_SeveralOfOneLockInOneCall_AdmitsThemInTheirOrder()
     {
-        // Redis knows the scripts from now on. Calls that it answers with NOSCRIPT are sent again, in any order.
+        // Load the scripts first, because calls that fail with NOSCRIPT are resent in any order.
         await _store.AcquireAsync(ReaderA);
         await _store.ReleaseAsync(ReaderA);
 
@@ -92,7 +92,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.AcquireAsync(ReaderA);
         await using (await _store.ListenAsync("bbb"))
             (await _store.AskAsync(WriterB)).Result.ShouldBe(AskResult.Queued);
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", $"{_store.Prefix}:wake:bbb")).Items[1].Number == 0, "nobody listens");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", $"{_store.Prefix}:wake:bbb")).Items[1].Number == 0, "the channel has no subscriber");
 
         (await _store.AcquireAsync(ReaderC)).ShouldBeGreaterThan(0);
 

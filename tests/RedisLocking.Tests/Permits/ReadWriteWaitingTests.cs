@@ -4,7 +4,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Readers and writers in one queue, of whom some die, stop, give up, or do not hear.</summary>
+/// <summary>Tests a queue of readers and writers in which some waiters crash, pause, cancel, or miss messages.</summary>
 [Tier.System]
 public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedRedisTestBase
 {
@@ -12,7 +12,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // B's clock stands: it asks no more than a test has it, as one that is dead or deaf.
+    // B's clock is frozen, so B polls only when a test makes it, like a process that has crashed or receives no messages.
     private readonly ManualTime _time = new();
     private Peer _a = null!, _b = null!, _c = null!;
 
@@ -122,7 +122,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         Peer[] peers = [_a, _c];
         var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));
 
-        // The readers of C, and the first writer and reader of A.
+        // The queue contains C's readers, and A's first writer and first reader.
         await Server.UntilQueuedAsync(Key, places: 26);
 
         await holder.DisposeAsync();

@@ -4,7 +4,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Readers and writers of eight processes.</summary>
+/// <summary>Tests readers and writers in eight processes.</summary>
 [Tier.System]
 public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
 {
@@ -64,7 +64,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             all.ShouldHaveRisingTokens();
             histories.ShouldAllBe(history => history.Count >= TasksEach);
             ShouldNotStarve(all);
-            output.WriteLine($"{all.Count(held => held.IsWriter)} writers, {all.Count(held => !held.IsWriter)} readers, {all.Where(held => !held.IsWriter).MostAtOnce()} at once; longest wait {all.Max(held => held.Waited).TotalMilliseconds:0} ms");
+            output.WriteLine($"{all.Count(held => held.IsWriter)} writers, {all.Count(held => !held.IsWriter)} readers, {all.Where(held => !held.IsWriter).MostAtOnce()} concurrently; longest wait {all.Max(held => held.Waited).TotalMilliseconds:0} ms");
             await server.UntilNothingIsLeftAsync();
         }
         finally
@@ -73,7 +73,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         }
     }
 
-    // However slow the machine is: who starves has nothing in one half of the run, or waits many times longer than the others.
+    // Regardless of machine speed, a starved kind either has no lease in one half of the run or waits many times longer than the other kind.
     private static void ShouldNotStarve(IReadOnlyCollection<Held> all)
     {
         var (readers, writers) = (all.Where(held => !held.IsWriter).ToArray(), all.Where(held => held.IsWriter).ToArray());
@@ -92,7 +92,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
 
     private static Task TellAllAsync(WorkerProcess[] workers, string command) => Task.WhenAll(workers.Select(worker => worker.SendAsync(command)));
 
-    // A reader may be granted what the writer gave back before its process has heard the answers to all of its releases.
+    // After the writer releases, a reader can acquire the lock before its process has received the replies to all its own releases.
     private static async Task<FencingToken> GrantedAfterReleasesAsync(WorkerProcess worker)
     {
         var lines = new List<string>();

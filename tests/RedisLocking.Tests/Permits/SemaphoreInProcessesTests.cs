@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>A semaphore of eight processes, of which one after the other is killed.</summary>
+/// <summary>Tests a semaphore that is shared by eight processes, which are killed one after another.</summary>
 [Tier.System]
 public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
 {
@@ -40,7 +40,7 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
 
             var histories = await Task.WhenAll(killed.Concat(workers).Select(worker => worker.HistoryAsync()));
             var all = histories.SelectMany(history => history).ToArray();
-            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.MostAtOnce()} at once");
+            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.MostAtOnce()} concurrently");
             all.MostAtOnce().ShouldBeInRange(1, Permits);
             all.Select(held => held.Token).ShouldBeUnique();
             await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
@@ -51,7 +51,7 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
         }
     }
 
-    // Where it runs alone this is the TTL and less than a second.
+    // On an idle machine, this takes less than the TTL plus one second.
     private async Task AllPermitsAreBackAsync(Peer peer, long since)
     {
         var all = await Task.WhenAll(Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithPatience();

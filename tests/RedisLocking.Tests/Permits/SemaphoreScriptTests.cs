@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Semaphores in Redis.</summary>
+/// <summary>Tests the Redis scripts for semaphores.</summary>
 [Tier.Redis]
 public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifetime
 {
@@ -184,12 +184,12 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
     private static string Permit(int lease, int of) => PermitStore.Id("aaa", $"{lease}s{of}");
 
-    // With bit 62 turned over; see acquire.lua.
+    // Bit 62 of the reply is flipped when the permit count differs. See acquire.lua.
     private static bool HasOtherPermitCount(long reply) => (reply < 0) != ((reply & (1L << 62)) != 0);
 
     private async Task<PermitStore> NewerAsync()
     {
-        // Which of two providers is the newer one is told by the clock, in ms.
+        // The newer of two providers is determined by the clock, with millisecond resolution.
         var later = TimeProvider.System.GetUtcNow().AddMilliseconds(20);
         await Eventually.BecomesTrueAsync(() => TimeProvider.System.GetUtcNow() > later, "the clock has moved on");
         return new PermitStore(Server, _store.Prefix);

@@ -13,7 +13,7 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
         var (olderLog, newerLog) = (new RecordedLog(LogLevel.Warning), new RecordedLog(LogLevel.Warning));
         await using var older = Open(prefix, olderLog);
 
-        // Which of two is the newer one is told by the clock, in ms.
+        // The newer of two providers is determined by the clock, with millisecond resolution.
         await Task.Delay(20, TestContext.Current.CancellationToken);
         await using var newer = Open(prefix, newerLog);
         await using var held = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>A reader or writer who came to a lock that nobody held is a string in Redis, until something else is asked of the lock.</summary>
+/// <summary>Verifies that a reader or writer that acquires a free lock is stored as a string until another request is made for the lock.</summary>
 [Tier.Redis]
 public sealed class StandingAloneTests(RedisServerFixture redis) : IAsyncLifetime
 {

@@ -3,14 +3,16 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Two processes and one lock. The clock of <see cref="Here"/> stands, so a turn ends only when the test says so.</summary>
+/// <summary>
+/// Base class for tests with two processes and one lock. The clock of <see cref="Here"/> is frozen, so a turn ends only when the test advances it.
+/// </summary>
 public abstract class TwoPeers(RedisServerFixture redis) : IAsyncLifetime
 {
     private protected static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     private protected string Prefix { get; } = Providers.NewPrefix();
 
-    /// <summary>It is in the past, so <see cref="Elsewhere"/> is the newer provider.</summary>
+    /// <summary>Gets the clock of <see cref="Here"/>. It's in the past, so <see cref="Elsewhere"/> is the newer provider.</summary>
     private protected ManualTime Time { get; } = new(new DateTimeOffset(2020, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     private protected Peer Here { get; private set; } = null!;
@@ -34,6 +36,7 @@ public abstract class TwoPeers(RedisServerFixture redis) : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>Creates a lock of the specified kind.</summary>
     /// <param name="peer">The process.</param>
     /// <param name="kind">The name of the kind in metrics.</param>
     /// <param name="permits">The size of a semaphore.</param>
@@ -46,7 +49,7 @@ public abstract class TwoPeers(RedisServerFixture redis) : IAsyncLifetime
         _ => peer.Locks.Semaphore("smtp", permits, options),
     };
 
-    /// <summary>Requests the lock at once, and waits for as long as a test may take.</summary>
+    /// <summary>Requests the lock immediately and waits for it, up to the test timeout.</summary>
     private protected static Task<ILockLease> WaitAsync(Peer peer, string kind, int permits = 1, LeaseOptions? options = null) =>
         LockOf(peer, kind, permits, options).AcquireAsync(Long).AsTask().WithPatience();
 

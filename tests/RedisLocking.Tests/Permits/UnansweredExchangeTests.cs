@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>An upgrade, a downgrade, or a release after one, whose answer is lost.</summary>
+/// <summary>Tests lost replies to an upgrade, a downgrade, or the release that follows one.</summary>
 [Tier.System]
 public sealed class UnansweredExchangeTests : UnansweredTests
 {
@@ -91,7 +91,7 @@ public sealed class UnansweredExchangeTests : UnansweredTests
 
         await Should.ThrowAsync<LockUnavailableException>(() => writer.DowngradeAsync().WithPatience());
 
-        // Readers may be beside it already.
+        // The write lease must be lost, because other readers might already hold the lock.
         await cut.WithPatience();
         writer.Lost.IsCancellationRequested.ShouldBeTrue();
         Should.Throw<LockLostException>(writer.ThrowIfLost);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>An upgrade meets its reader's end, or its own, on the way: somebody holds the lock at every moment, and nothing leaks.</summary>
+/// <summary>Verifies that when an upgrade races with its own cancellation or its reader's release, the lock is held continuously and nothing leaks.</summary>
 [Tier.System]
 public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 {
@@ -11,7 +11,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // B's clock stands, so that its asks and renewals come when a test says so.
+    // B's clock is frozen, so its polls and renewals occur only when a test advances it.
     private readonly ManualTime _time = new();
     private Peer _a = null!, _b = null!;
 
@@ -49,7 +49,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
 
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
-        (await Server.LeftAsync(Key, reader.LeaseId)).ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a claim's length would end it under its holder");
+        (await Server.LeftAsync(Key, reader.LeaseId)).ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a TTL as short as the handoff window would expire while the reader holds the lock");
         _b.Network.PassReplies();
         await StillReadsAsync(reader);
     }
@@ -74,7 +74,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         var reader = await ReadAsync(_b);
         var upgrading = await GrantUnheardAsync(reader, CancellationToken.None);
 
-        // The renewal is the reader's, and finds the upgrade in its place.
+        // This triggers the reader's renewal, which finds that the upgrade has replaced the reader.
         _time.Advance(TimeSpan.FromSeconds(12));
         _b.Network.PassReplies();
 
@@ -103,7 +103,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 
     private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
 
-    /// <summary>B's upgrade is granted when A's reader leaves, and B does not hear of it.</summary>
+    /// <summary>Hands off the lock to B's upgrade by releasing A's reader, while holding back the message to B.</summary>
     private async Task<Task<ILockLease?>> GrantUnheardAsync(ILockLease reader, CancellationToken cancellation, TimeSpan? wait = null)
     {
         var other = await ReadAsync(_a);
@@ -120,7 +120,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         await using (await ReadAsync(_b))
         {
-            // What was on its way to B has come by now.
+            // After this round trip, everything that was in flight to B has arrived.
         }
 
         reader.ThrowIfLost();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Quorum;
 
-/// <summary>Five servers that know nothing of one another, and providers that ask a majority of them.</summary>
+/// <summary>Represents five independent Redis servers and the quorum providers that use them.</summary>
 internal sealed class FiveServers : IAsyncDisposable
 {
     private readonly List<RedisQuorumLockProvider> _providers = [];
@@ -19,7 +19,7 @@ internal sealed class FiveServers : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>As another process would.</summary>
+    /// <summary>Opens a new provider, which simulates another process.</summary>
     public RedisQuorumLockProvider Open(Action<RedisLockOptions>? configure = null)
     {
         var options = new RedisLockOptions { Quorum = [.. Servers.Select(server => server.ConnectionString)], OperationDeadline = TimeSpan.FromSeconds(10) };

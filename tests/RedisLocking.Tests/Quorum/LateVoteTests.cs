@@ -9,7 +9,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Quorum;
 
-/// <summary>Votes that are given back must not be those of a lease with a holder.</summary>
+/// <summary>Verifies that cleaning up after a failed quorum call never releases the votes of a lease that is in use.</summary>
 [Tier.System]
 public sealed class LateVoteTests
 {
@@ -56,7 +56,7 @@ public sealed class LateVoteTests
         await ReleaseAnotherAsync();
         (await redis.CliAsync("GET", Key)).Text.ShouldBe(id);
 
-        // Releases keep their order, so earlier ones have run when this one is answered.
+        // Releases are ordered, so all previous releases have run when the reply to this one arrives.
         Task ReleaseAnotherAsync()
         {
             var release = new Answer(keys.Of("another"), id);

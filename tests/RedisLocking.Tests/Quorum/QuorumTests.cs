@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Quorum;
 
-/// <summary>Mutexes that a majority of five servers gives.</summary>
+/// <summary>Tests mutexes that are granted by a majority of five Redis servers.</summary>
 [Tier.System]
 public sealed class QuorumTests
 {
@@ -145,7 +145,7 @@ public sealed class QuorumTests
         Should.Throw<ArgumentException>(() => locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromHours(1) })).Message.ShouldContain("RestartHoldOff");
     }
 
-    // On any of them: a server that did not vote for the holder has nothing to mark the lock for.
+    // Check all servers, because a server that didn't vote for the holder has no lock to queue for.
     private static async Task<bool> IsWaitedForAsync(FiveServers servers, string key)
     {
         foreach (var server in servers.Servers)

@@ -3,7 +3,9 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Replicas;
 
-/// <summary>What happens between a grant and its acknowledgement. Only the connection on which replicas are waited for goes through the proxy.</summary>
+/// <summary>
+/// Tests the interval between an acquisition and its acknowledgment by replicas. Only the connection that waits for replicas uses the proxy.
+/// </summary>
 [Tier.System]
 public sealed class AcknowledgingTests : IAsyncLifetime
 {
@@ -191,7 +193,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         await _servers.UntilNoLockIsLeftAsync();
     }
 
-    /// <summary>An acquire that Redis has granted, and whose acknowledgement is held back.</summary>
+    /// <summary>Starts an acquire that Redis grants, and holds back its acknowledgment.</summary>
     private async Task<Task<ILockLease>> GrantedAsync(TimeSpan wait, TimeSpan? ttl = null, RedisLockProvider? locks = null, CancellationToken cancellationToken = default)
     {
         _network.HoldReplies();

@@ -2,11 +2,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Replicas;
 
-/// <summary><c>ReplicaAcks</c> and <c>RestartHoldOff</c> in a Cluster, where each lock has its own primary.</summary>
+/// <summary>Tests <c>ReplicaAcks</c> and <c>RestartHoldOff</c> in a Cluster, where the primary depends on the lock.</summary>
 [Tier.System]
 public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.CalmCluster fixture) : IClassFixture<ClusterFailoverOptionsTests.CalmCluster>
 {
-    // Their slots are 3300, 7365 and 15495: one on each primary.
+    // These names map to slots 3300, 7365, and 15495, one on each primary.
     private static readonly string[] Names = ["b", "c", "a"];
 
     private readonly string _prefix = $"t{Guid.NewGuid():N}";
@@ -75,7 +75,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
         (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(locks, Names[0]))).Message.ShouldContain("grants nothing for another");
         await GrantsAsync(locks, Names[1..]);
 
-        // One slot may have moved away in another test.
+        // Another test might have moved one slot away.
         await Eventually.BecomesTrueAsync(async () => (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Items.Count >= (RedisCluster.Slots / 3) - 1, "all slots of the node wait");
         var mark = (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Texts[0]!;
         await promoted.CliAsync("SET", mark, (await promoted.CliAsync("GET", mark)).Text!.Split('/')[0] + "/0");
@@ -87,7 +87,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     private async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
         var promoted = await Cluster.SwitchOverAsync(primary);
-        await Eventually.BecomesTrueAsync(async () => (await promoted.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal), "the former primary follows");
+        await Eventually.BecomesTrueAsync(async () => (await promoted.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal), "the previous primary is a replica");
         return promoted;
     }
 
@@ -110,13 +110,13 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
 
     private RedisLockProvider Open(Action<RedisLockOptions> configure)
     {
-        // A managed service gives one address, so the client has to find a promoted node by itself.
+        // A managed service provides one address, so the client must discover a promoted node automatically.
         var options = new RedisLockOptions { ConnectionString = Cluster.Nodes[0].Endpoint, KeyPrefix = _prefix, OperationDeadline = Patience.ForCall };
         configure(options);
         return new RedisLockProvider(options);
     }
 
-    /// <summary>A Cluster that does not take a stopped replica or a busy machine for a failure.</summary>
+    /// <summary>A Cluster whose node timeout is long enough that a paused replica or a busy machine isn't treated as a failure.</summary>
     public sealed class CalmCluster : IAsyncLifetime
     {
         public RedisCluster Cluster { get; private set; } = null!;

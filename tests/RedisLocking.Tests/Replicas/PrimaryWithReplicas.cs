@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Replicas;
 
-/// <summary>A primary and two replicas that follow it.</summary>
+/// <summary>Represents a primary with two replicas.</summary>
 internal sealed class PrimaryWithReplicas : IAsyncDisposable
 {
     private readonly List<RedisServer> _servers = [];
@@ -27,25 +27,25 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
         }
     }
 
-    /// <summary>Who grants only what so many replicas have; how fast they are does not matter unless a test says so.</summary>
+    /// <summary>Opens a provider that requires the specified number of acknowledgments, with a generous replica timeout by default.</summary>
     public RedisLockProvider Open(int replicaAcks, Action<RedisLockOptions>? configure = null) => Providers.Open(Primary, options =>
     {
         (options.ReplicaAcks, options.ReplicaTimeout) = (replicaAcks, TimeSpan.FromSeconds(3));
         configure?.Invoke(options);
     });
 
-    /// <summary>How often the primary has run a command.</summary>
+    /// <summary>Returns the number of times that the primary has executed a command.</summary>
     public async Task<int> CallsAsync(string command)
     {
         var statistics = RedisInfo.Fields(await Primary.CliAsync("INFO", "commandstats"));
         return statistics.TryGetValue($"cmdstat_{command}", out var counts) ? int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture) : 0;
     }
 
-    /// <summary>Returns when no lock is held, waited for, or being given back.</summary>
+    /// <summary>Waits until no lock is held, waited for, or being released.</summary>
     public Task UntilNoLockIsLeftAsync() => Eventually.BecomesTrueAsync(
         async () => (await Primary.KeysAsync()).All(key => key is "locks:token" or "locks:acks"), "no lock is left");
 
-    /// <summary>Returns when both replicas acknowledge a write.</summary>
+    /// <summary>Waits until both replicas acknowledge a write.</summary>
     public Task UntilReplicasFollowAsync() => Eventually.BecomesTrueAsync(
         async () =>
         {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Replicas;
 
-/// <summary>Grants that wait until replicas have them.</summary>
+/// <summary>Tests acquisitions that wait for acknowledgment by replicas.</summary>
 [Tier.System]
 public sealed class ReplicaAcksTests : IAsyncLifetime
 {
@@ -47,7 +47,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
             _servers.Replicas[1].Pause();
             Volatile.Write(ref waits, await _servers.CallsAsync("wait"));
         });
-        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || (Volatile.Read(ref waits) is > 0 and var before && await _servers.CallsAsync("wait") >= before + 2), "it asks again");
+        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || (Volatile.Read(ref waits) is > 0 and var before && await _servers.CallsAsync("wait") >= before + 2), "the acknowledgment is retried");
         call.IsCompleted.ShouldBeFalse();
 
         _servers.Replicas[1].Resume();
@@ -84,7 +84,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     [Fact]
     public async Task While_a_replica_is_stopped_nothing_is_granted_and_nothing_is_left_locked()
     {
-        await using var locks = OpenHasty(milliseconds: 500); // In which the other replica answers, on a busy machine too.
+        await using var locks = OpenHasty(milliseconds: 500); // Enough for the other replica to respond on a busy machine.
         _servers.Replicas[1].Pause();
 
         foreach (var one in (IDistributedLock[])[locks.Mutex("a"), locks.WriteLock("b"), locks.Semaphore("c", 3), locks.AllOf("d", "e")])
@@ -105,7 +105,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         await using var holding = Providers.Open(_servers.Primary);
         await using var next = Providers.Open(_servers.Primary);
         var holder = await holding.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var hasty = OpenHasty(milliseconds: 50); // The claim to what is handed over is over soon.
+        await using var hasty = OpenHasty(milliseconds: 50); // Fail quickly, because the handoff window is short.
         var waiting = hasty.Mutex("order:42").AcquireAsync(Long).AsTask();
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 1);
         var behind = next.Mutex("order:42").AcquireAsync(Long).AsTask();

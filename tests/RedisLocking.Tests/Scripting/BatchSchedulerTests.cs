@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>When calls leave while others are on their way. The clock stands still, and answers are held back, so that nothing but what a test does makes them leave.</summary>
+/// <summary>
+/// Tests when calls are dispatched while other calls are in flight. The clock is frozen and replies are held back, so only the test triggers a
+/// dispatch.
+/// </summary>
 [Tier.System]
 public sealed class BatchSchedulerTests : DedicatedRedisTestBase
 {
@@ -60,7 +63,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         Acquire(1);
 
         Sizes("release").ShouldBe([2]);
-        Sizes("acquire").ShouldBe([1, 1, 1, 1, 1, 1], "a mutex and a read lock are of two families, and leave at once all the same");
+        Sizes("acquire").ShouldBe([1, 1, 1, 1, 1, 1], "a mutex and a read lock use different scripts but are dispatched together");
         await UntilGrantedAsync();
         (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
     }
@@ -126,7 +129,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         _peer.Network.HoldReplies();
     }
 
-    /// <summary>Asks for more locks that nobody holds, each of a name of its own.</summary>
+    /// <summary>Starts acquiring the specified number of free locks, each with a distinct name.</summary>
     private void Acquire(int locks)
     {
         for (var more = 0; more < locks; more++)
@@ -141,7 +144,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         await Task.WhenAll(leases.Select(lease => lease!.ReleaseAsync().AsTask())).WithPatience();
     }
 
-    /// <summary>How many locks were in each call, in their order, since replies are held back.</summary>
+    /// <summary>Returns the number of locks in each call that was sent since replies were held back, in order.</summary>
     private double[] Sizes(string operation) => AllSizes(operation)[(operation == "acquire" ? _acquiresBefore : _releasesBefore)..];
 
     private double[] AllSizes(string operation) => _peer.Measured.Values("redislocking.call.locks", $"redislocking.operation={operation}");

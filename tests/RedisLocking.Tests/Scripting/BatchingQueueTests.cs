@@ -3,13 +3,15 @@ using RedisLocking.Tests.Waiting;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>Calls that arrive while others are on their way travel together, and none of them pays for another.</summary>
+/// <summary>
+/// Verifies that calls that arrive while others are in flight are batched, and that a failure of one call doesn't affect the rest of its batch.
+/// </summary>
 [Tier.System]
 public sealed class BatchingQueueTests : DedicatedRedisTestBase
 {
     private const int Count = 160;
 
-    // However fast they are asked for, 8 to 64 of them leave before there is an answer, and the next 64 with it: this one is always among those.
+    // Regardless of timing, 8 to 64 calls are sent before the first reply and the next 64 are sent when it arrives. This index is always in that batch.
     private const int InCompany = 68;
     private const string InCompanyKey = "locks:{n68}";
 
@@ -86,7 +88,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => acquires[InCompany].WithPatience());
         var leases = await Task.WhenAll(acquires.Where((_, index) => index != InCompany)).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
-        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(InCompanyKey), "the cancelled one's lock was given back");
+        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(InCompanyKey), "the canceled acquire was released");
         await Eventually.BecomesTrueAsync(() => _peer.Locks.Sweeping == 0, "nothing is swept");
         foreach (var lease in leases)
             lease!.ThrowIfLost();
@@ -125,8 +127,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     }
 
     /// <summary>
-    /// Starts the acquires of n0, n1, … while replies are held: the first few go at once, and the others wait for company.
-    /// The first answer lets them travel. Their own answer is held until <paramref name="run"/> is done.
+    /// Starts acquiring n0, n1, and so on while replies are held back. The first few calls are sent immediately, and the others are batched when the
+    /// first reply arrives. The reply to that batch is held back until <paramref name="run"/> completes.
     /// </summary>
     private async Task<Task<ILockLease?>[]> TravelAsync((int Index, CancellationToken Token)? cancelled = null, Func<Task>? run = null)
     {
@@ -138,7 +140,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");
         _peer.Network.HoldRequests();
         _peer.Network.PassReplies();
-        await Eventually.BecomesTrueAsync(() => LargestCall("acquire") == 64, "64 locks travel in one call");
+        await Eventually.BecomesTrueAsync(() => LargestCall("acquire") == 64, "64 locks are sent in one call");
         _peer.Network.HoldReplies();
         _peer.Network.PassRequests();
         if (run is not null)

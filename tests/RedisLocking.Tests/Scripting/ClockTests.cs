@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>A server whose scripts may not call TIME.</summary>
+/// <summary>Tests a server that doesn't allow scripts to call TIME.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class ClockTests : IAsyncLifetime
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>Garnet lets a key expire between two commands of a script. Here the lock disappears before each command in turn.</summary>
+/// <summary>Garnet can expire a key between two commands of a script. These tests delete the lock before each command in turn.</summary>
 [Tier.Redis]
 public sealed class ExpiryInScriptTests(RedisServerFixture redis)
 {

@@ -3,7 +3,7 @@ using RedisLocking.Tests.Waiting;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>On a network, a call does not wait for the answer to another one.</summary>
+/// <summary>Verifies that on a slow network, a call doesn't wait for the reply to another call.</summary>
 [Tier.System]
 public sealed class FlushTests
 {
@@ -23,7 +23,7 @@ public sealed class FlushTests
             leases.Add(await slow.WithPatience());
         }
 
-        // Four calls are sent at once. The fifth would wait for three more, or for an answer.
+        // Four calls are sent immediately. The fifth would normally wait for three more calls or for a reply.
         peer.Network.HoldReplies();
         List<Task<ILockLease>> calls = [];
         for (var call = 0; call < 5; call++)

@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Unit]
 public sealed class HashSlotTests
 {
-    // The first is the check value of the CRC in the Redis Cluster specification, the others are what CLUSTER KEYSLOT says.
+    // The first value is the CRC check value from the Redis Cluster specification. The others are results of CLUSTER KEYSLOT.
     [Theory]
     [InlineData("123456789", 0x31C3)]
     [InlineData("foo", 12182)]
@@ -23,7 +23,7 @@ public sealed class HashSlotTests
         tags.Distinct().Count().ShouldBe(HashSlot.Count);
     }
 
-    // A changed tag would give a running cluster a second token counter: these are part of the layout.
+    // The tags are part of the key layout. Changing one would create a second token counter in a running Cluster.
     [Theory]
     [InlineData(0)]
     [InlineData(12182)]

@@ -4,7 +4,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>A release by the server's own command has the same results as the script. The clock stands, so every hold is short.</summary>
+/// <summary>
+/// Verifies that releasing with the server's native delete command has the same results as the script. The clock is frozen, so every hold time is
+/// short.
+/// </summary>
 [Tier.Redis]
 public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposable
 {
@@ -82,7 +85,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         for (var round = 0; round < 3; round++)
             await TakeAndReleaseAsync(locks);
 
-        // After READONLY, the search for a primary may repeat the question, whose trial is a call too.
+        // After READONLY, the search for a primary can repeat the probe, whose trial also counts as a call.
         (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.Questions - questions);
     }
 
@@ -272,7 +275,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         return locks;
     }
 
-    // The client reports its first connections as restored, which may repeat the question. Each question has one trial.
+    // The client reports its first connections as restored, which can repeat the probe. Each probe makes one trial call.
     private Task UntilCommandIsUsedAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
         async () =>
         {

@@ -7,7 +7,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>Redis counts the lines of the joined script. Errors name the file and its line instead.</summary>
+/// <summary>Verifies that error messages identify the source file and line, although Redis reports lines of the combined script.</summary>
 [Tier.Redis]
 public sealed class ScriptLineTests
 {
@@ -39,7 +39,7 @@ public sealed class ScriptLineTests
     {
         var lines = Force.Text.Split('\n');
 
-        // The first two lines, the flag for undeclared keys and HOLD_OFF, have no file.
+        // The first two lines, the flag for undeclared keys and HOLD_OFF, have no source file.
         for (var line = 3; line <= lines.Length; line++)
         {
             var place = Force.SourceOf(line)!.Split(':');

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>Errors in the words of each supported server and client.</summary>
+/// <summary>Tests the classification of the error messages of each supported server and client.</summary>
 [Tier.Unit]
 public sealed class ServerErrorsTests
 {
@@ -34,7 +34,7 @@ public sealed class ServerErrorsTests
         ServerErrors.IsElsewhere(Failed(ConnectionFailureType.UnableToConnect, words)).ShouldBeTrue();
     }
 
-    // Client 2.x ends sent calls with these when it is closed.
+    // Client 2.x fails in-flight calls with these exceptions when it's closed.
     [Theory]
     [InlineData(typeof(TaskCanceledException))]
     [InlineData(typeof(InvalidOperationException))]
@@ -94,7 +94,7 @@ public sealed class ServerErrorsTests
         ServerErrors.Explain(Failed(ConnectionFailureType.UnableToConnect, $"No connection is active; {answer}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
             .ShouldBe($"there is no connection to Redis ({told})");
 
-    // Of Redis 5 to 6.2.
+    // Applies to Redis 5 through 6.2.
     [Fact]
     public void A_server_that_replicates_scripts_as_a_whole_is_told_as_that() =>
         ServerErrors.ToFailure(Answered("ERR Error running script (call to f_db8d): @user_script:38: @user_script: 38: Write commands not allowed after non deterministic commands."))!
@@ -107,7 +107,7 @@ public sealed class ServerErrorsTests
         return answer.Replace("HASH", Convert.ToHexStringLower(script.Hash), StringComparison.Ordinal).Replace("LINE", line.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
     }
 
-    // Client 2.7 has no other constructors than these, which 3.x marks as obsolete.
+    // Client 2.7 has only these constructors, which 3.x marks as obsolete.
 #pragma warning disable CS0618
     private static RedisServerException Answered(string words) => new(words);
 

@@ -6,13 +6,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>The layout of the keys follows what the server allows, not what the client believes.</summary>
+/// <summary>Verifies that the key layout depends on what the server allows, not on the topology that the client detects.</summary>
 [Tier.Redis]
 public sealed class SlotProbeTests
 {
     private const string Counter = "locks:token";
 
-    // A call with this lock and the counter of a single server passes on a sharded one.
+    // A call that uses this lock and the single-server counter succeeds even on a sharded server.
     private static readonly string NameInSlotOfCounter = HashSlot.TagOf(HashSlot.OfKey(Counter));
     private static readonly string CounterOfSlot = $"{Counter}:{{{NameInSlotOfCounter}}}";
 
@@ -107,7 +107,7 @@ public sealed class SlotProbeTests
                 probe.Refresh(client);
                 return Task.FromResult(cluster.IsKnownToBeNoCluster);
             },
-            "the later server has answered");
+            "the new server has replied");
     }
 
     [Fact]

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Scripting;
 
-/// <summary>Locks on a server that refuses keys which a script has not declared, unless the script has the flag.</summary>
+/// <summary>Tests locks on a server that rejects undeclared keys in a script unless the script has the flag that allows them.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class UndeclaredKeyTests
 {
@@ -45,7 +45,7 @@ public sealed class UndeclaredKeyTests
         await locks.AllOf("order:1", "order:2").AcquireAsync(TimeSpan.Zero);
         await locks.Election("order:4").CampaignAsync("leader").WithPatience();
 
-        // These share script calls, in which free locks and orphans alternate.
+        // These acquires are batched, and the batches alternate between free and orphaned locks.
         var leases = await Task.WhenAll(Enumerable.Range(5, 35).Select(number => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask()));
         leases.Select(lease => lease.FencingToken).ShouldBeUnique();
     }

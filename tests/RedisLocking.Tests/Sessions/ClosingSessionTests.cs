@@ -13,7 +13,7 @@ public sealed class ClosingSessionTests
         var session = await locks.OpenSessionAsync();
         var order = session.Mutex("order:42");
 
-        // The check reads the clock, to find out whether the session has expired.
+        // The check reads the clock to determine whether the session has expired.
         InterruptingTime.BeforeNextReading(() => session.CloseAsync().AsTask().GetAwaiter().GetResult());
         var acquire = order.AcquireAsync(TimeSpan.Zero).AsTask();
 

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>Redis transactions that depend on a session's lease.</summary>
+/// <summary>Tests Redis transactions that are guarded by a session's lease.</summary>
 [Tier.System]
 public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifetime
 {

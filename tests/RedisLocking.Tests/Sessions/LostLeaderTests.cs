@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>A session ends under its process, which leads an election and holds several locks together.</summary>
+/// <summary>Tests the loss of a session that holds a leadership or multiple locks.</summary>
 [Tier.Redis]
 public sealed class LostLeaderTests : DedicatedRedisTestBase
 {

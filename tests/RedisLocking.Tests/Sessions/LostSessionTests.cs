@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>A session ends under its process: all of its leases end with it, and nothing that its process still sends touches who comes next.</summary>
+/// <summary>Verifies that losing a session loses all its leases, and that later calls from its process don't affect the next holder.</summary>
 [Tier.System]
 public sealed class LostSessionTests : DedicatedRedisTestBase
 {
@@ -30,7 +30,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         Server.Pause();
         try
         {
-            // Redis began to count after us, so the key lasts longer than this.
+            // Redis started its TTL after this process did, so the key outlasts this interval.
             time.Advance(Long - TimeSpan.FromMilliseconds(1));
 
             await sessionLost.CancelledAsync();
@@ -108,7 +108,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         var next = third.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}", places: 2);
 
-        // From here on the session's process sends and hears nothing. It is granted the lock, and ends.
+        // From here on, the session's process sends and receives nothing. The lock is handed off to it, and then the session is deleted.
         _here.Network.HoldRequests();
         _here.Network.HoldReplies();
         await holder.DisposeAsync();
@@ -118,7 +118,8 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         await using var lease = await next.WithPatience();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
 
-        // It hears of the grant when its claim is over. (Earlier it would begin, and lose it with the first renewal, as with any key that is deleted.)
+        // Deliver the message after the handoff window. If it arrived sooner, the caller would get a lease and lose it at the first renewal, as with
+        // any deleted key.
         await Task.Delay(TimeSpan.FromSeconds(1.1));
         _here.Network.PassRequests();
         _here.Network.PassReplies();

@@ -4,8 +4,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>
-/// The lock of a session that is over, whatever is done with it: it is as free as if its key had expired. Its process does not know yet,
-/// for the session was deleted under it and its TTL is long.
+/// Verifies that every operation treats the lock of an expired session as free. The owning process hasn't detected the loss, because the session was
+/// deleted and its TTL is long.
 /// </summary>
 [Tier.Redis]
 public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
@@ -161,7 +161,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
         var key = $"{_prefix}:{{order:43}}";
 
-        // A place that nobody answers for any more: its process is gone, and was never heard.
+        // Simulate an abandoned queue entry whose process is gone and never subscribed.
         await Server.CliAsync("ZADD", $"{key}:queue", "1", $"v1/other/1/zzz/7@{(await Server.SessionKeyAsync(_prefix)).Split(':')[^1]}");
         var next = _locks.Mutex("order:43").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(key, places: 2);

@@ -5,13 +5,13 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>A process with a session that is killed or stopped.</summary>
+/// <summary>Tests a process with a session that is killed or paused.</summary>
 [Tier.System]
 public sealed class SessionProcessTests(ITestOutputHelper output)
 {
     private const int Locks = 40;
 
-    // As many locks as SESSION_LOCKS says.
+    // The SESSION_LOCKS environment variable overrides the number of locks.
     private static readonly int Many = int.Parse(Environment.GetEnvironmentVariable("SESSION_LOCKS") ?? "200", CultureInfo.InvariantCulture);
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
@@ -63,7 +63,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
         await killed.KillAsync();
         await Task.Delay(Ttl + TimeSpan.FromSeconds(1));
 
-        // Each is asked for once.
+        // Try each lock only once.
         await Parallel.ForEachAsync(Enumerable.Range(0, Many), new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, _) =>
         {
             var lease = (await peer.Locks.Mutex($"order:{number}").TryAcquireAsync(CancellationToken.None)).ShouldNotBeNull();

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>What a session costs Redis while it is only held.</summary>
+/// <summary>Measures the Redis commands that an idle session sends.</summary>
 [Tier.System]
 public sealed class SessionRenewalTests(ITestOutputHelper output)
 {
@@ -16,12 +16,12 @@ public sealed class SessionRenewalTests(ITestOutputHelper output)
         var leases = await Task.WhenAll(Enumerable.Range(0, 5_000).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
         var key = await server.SessionKeyAsync();
 
-        // Each lease is confirmed until a renewal that is a TTL after its grant, which is the fourth.
+        // Each lease is confirmed until the first renewal that occurs a TTL after its acquisition, which is the fourth renewal.
         await Task.Delay(TimeSpan.FromSeconds(11));
         var before = await server.ScriptsRunAsync();
         var began = TimeProvider.System.GetTimestamp();
 
-        // Past its TTL: it lives by its renewals.
+        // Wait longer than the TTL, so that only renewals keep the session alive.
         await Task.Delay(TimeSpan.FromSeconds(8));
 
         var passed = TimeProvider.System.GetElapsedTime(began);

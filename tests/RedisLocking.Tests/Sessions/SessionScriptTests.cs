@@ -11,7 +11,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>The mutex's scripts where a lock's value names a session, with sessions and processes that exist only as keys and ids.</summary>
+/// <summary>Tests the mutex scripts with lock values that refer to a session. Sessions and processes are simulated with keys and IDs.</summary>
 [Tier.Redis]
 public sealed class SessionScriptTests : IAsyncLifetime
 {
@@ -69,7 +69,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Theirs + "+");
     }
 
-    // Behind a number an e would make it an election's.
+    // In a lease ID without a session, a digit followed by "e" identifies an election.
     [Fact]
     public async Task Ask_LockOfASessionWhoseIdEndsInADigitAndAnE_IsAMutex()
     {

@@ -2,7 +2,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Sessions;
 
-/// <summary>Sessions on a server with hash slots, where each lease has a TTL of its own. The contract has what is the same as elsewhere.</summary>
+/// <summary>
+/// Tests sessions on a server with hash slots, where each lease has a separate TTL. The contract tests cover the behavior that all servers share.
+/// </summary>
 [Tier.System]
 public sealed class SessionWithSlotsTests
 {
@@ -18,7 +20,7 @@ public sealed class SessionWithSlotsTests
         var session = await locks.OpenSessionAsync(Short);
         var lease = await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
 
-        // Released versions look for the key of a session if the id has this mark.
+        // Released versions look up a session key if the ID contains this marker.
         lease.LeaseId.ShouldNotContain("@");
         await Task.Delay(Short * 1.2);
         lease.ThrowIfLost();
@@ -110,7 +112,7 @@ public sealed class SessionWithSlotsTests
         var session = await locks.OpenSessionAsync(Long);
         ILockLease[] leases = [await session.Mutex("closed").AcquireAsync(TimeSpan.Zero), await session.Mutex("forced").AcquireAsync(TimeSpan.Zero)];
 
-        // The shard of these locks says that the session's key is missing.
+        // The shard that has these locks reports that the session key is missing.
         foreach (var one in new[] { others.Mutex("closed"), others.WriteLock("closed"), others.AllOf("closed", "forced") })
             (await Should.ThrowAsync<LockUnavailableException>(async () => await one.AcquireAsync(Long))).Message.ShouldContain("before the server had hash slots");
         (await others.Administration.ListAllAsync().CountAsync()).ShouldBe(2);
@@ -118,7 +120,7 @@ public sealed class SessionWithSlotsTests
 
         address.ServerPort = redis.Port;
         address.DropConnections();
-        await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the process has learned of the slots");
+        await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the process has detected the hash slots");
 
         await session.Lost.CancelledAsync();
         await leases[0].Lost.CancelledAsync();

@@ -44,7 +44,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
         var lease = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         time.Today += Day;
-        await Task.Delay(Moment); // The clocks are compared once in a millisecond.
+        await Task.Delay(Moment); // The clocks are compared once per millisecond.
 
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();

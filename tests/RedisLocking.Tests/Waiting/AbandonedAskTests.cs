@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>An ask that runs, or is answered, when nobody here waits any more: it leaves no place and no lock behind.</summary>
+/// <summary>Verifies that a poll that runs or completes after all local waiters have left leaves no queue entry or lock behind.</summary>
 [Tier.System]
 public sealed class AbandonedAskTests : DedicatedRedisTestBase
 {
@@ -30,9 +30,9 @@ public sealed class AbandonedAskTests : DedicatedRedisTestBase
         _b.Network.HoldReplies();
         var before = _b.Network.ScriptCalls;
         _time.Advance(TimeSpan.FromMilliseconds(270));
-        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "it has asked again");
+        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the waiter has polled again");
         _time.Advance(TimeSpan.FromMilliseconds(60));
-        await Server.CliAsync("PERSIST", $"{Key}:queue"); // Its own TTL would hide a place that stays.
+        await Server.CliAsync("PERSIST", $"{Key}:queue"); // The queue's TTL would hide a leaked entry.
 
         _b.Network.PassReplies();
 
@@ -48,25 +48,25 @@ public sealed class AbandonedAskTests : DedicatedRedisTestBase
         using var cancellation = new CancellationTokenSource();
         var waiting = _b.Locks.Mutex("order:42", held).AcquireAsync(Long, cancellation.Token).AsTask();
 
-        // The script that joins is unknown, so that it is sent twice; the one that leaves is not.
+        // Load only the leave script, so that the join fails with NOSCRIPT and must be resent.
         await Server.CliAsync("SCRIPT", "FLUSH");
         await Server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Leave.Text);
         _b.Network.HoldReplies();
         var before = _b.Network.ScriptCalls;
         _time.Advance(TimeSpan.FromMinutes(10));
         lost.Lost.IsCancellationRequested.ShouldBeTrue();
-        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the lost lock is asked for");
+        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the lost lock is requested");
         before = _b.Network.ScriptCalls;
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
-        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the place is left before it was taken");
+        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the leave was sent before the join ran");
 
         var run = await Server.ScriptsRunAsync();
         _b.Network.PassReplies();
 
         await Server.UntilAskedAsync(run);
         await Server.UntilQueuedAsync(Key, places: 0);
-        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(570_000, "the place was left, and did not run out");
+        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(570_000, "the queue entry was removed and did not expire");
         (await Server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lost.LeaseId);
     }
 

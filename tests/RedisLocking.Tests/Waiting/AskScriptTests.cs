@@ -10,7 +10,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary><c>ask.lua</c>, <c>leave.lua</c> and the hand-off at their contract, with processes that exist only as ids.</summary>
+/// <summary>Tests <c>ask.lua</c>, <c>leave.lua</c>, and the handoff directly, using the IDs of simulated processes.</summary>
 [Tier.Redis]
 public sealed class AskScriptTests : IAsyncLifetime
 {
@@ -49,7 +49,7 @@ public sealed class AskScriptTests : IAsyncLifetime
     [Fact]
     public async Task Ask_FreeLockWithoutAQueue_IsGrantedForTheTtlWithItsTokens()
     {
-        // A new counter begins ahead of the clock, and reserves only as many tokens as microseconds pass in the script.
+        // A new counter starts ahead of the clock, and would reserve only one token for each microsecond that the script runs.
         await Server.CliAsync("SET", $"{_prefix}:token", "1");
 
         var reply = await AskAsync(Id("aaa", 1), joins: true, tokens: 5);
@@ -309,7 +309,7 @@ public sealed class AskScriptTests : IAsyncLifetime
         await server.CliAsync(
             ["EVAL", MutexScripts.All.Stay.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000", .. locks.Select(_ => Id("oaa", 1))]);
 
-        // Besides these: RESETSTAT, EVAL, MGET and PUBSUB.
+        // The four additional commands are RESETSTAT, EVAL, MGET, and PUBSUB.
         (await server.CliAsync("INFO", "stats")).Text.ShouldNotBeNull().ShouldContain($"total_commands_processed:{(3 * 256) + 4}\r");
         (await server.CliAsync("PTTL", "locks:{255}:queue")).Number.ShouldBeInRange(1, 30_000);
     }

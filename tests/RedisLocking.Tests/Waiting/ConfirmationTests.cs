@@ -36,7 +36,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiter);
 
-        // A release in the background makes the coordinator forget the hold before either reply arrives.
+        // With a background release, the coordinator discards the entry before either reply arrives.
         await holder.DisposeAsync();
         busy.Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => !holder.Hold.Tokens.AreExpected, "the reply has arrived");
@@ -92,7 +92,9 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
 
     private Task<Peer> OpenWithTurnsAsync() => Peer.OpenAsync(Server, Prefix, ConfigureTurns, Time);
 
-    /// <summary>Returns the holder of a mutex and one waiter. Redis has run the request that confirms the hold, but the proxy holds its reply.</summary>
+    /// <summary>
+    /// Returns the holder of a mutex and one waiter. Redis has run the request that confirms the entry, but the proxy holds back its reply.
+    /// </summary>
     private async Task<(RedisLease Holder, Task<ILockLease> Waiter)> AcquireWithConfirmationInFlightAsync(Peer peer, CancellationToken cancellation = default)
     {
         peer.Network.HoldReplies();

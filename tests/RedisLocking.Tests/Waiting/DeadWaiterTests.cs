@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A waiter that is gone holds up nobody.</summary>
+/// <summary>Verifies that a dead waiter doesn't block other waiters.</summary>
 [Tier.System]
 public sealed class DeadWaiterTests(ITestOutputHelper output)
 {
@@ -10,10 +10,10 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // The clock of a dead process stands: it asks no more, whatever the test's machine is busy with.
+    // The clock of a dead process is frozen, so the process never polls, regardless of the load on the test machine.
     private readonly ManualTime _stopped = new();
 
-    // One whose clock stands, and who lives, can be served by message alone.
+    // A live process with a frozen clock can be served only by a message.
     private readonly ManualTime _listening = new();
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await holder.DisposeAsync();
         await using var lease = await next.WithPatience();
 
-        // The clock of C stands, so it would never have seen the end of a claim of the dead waiter.
+        // C's clock is frozen, so C would never have detected the end of the dead waiter's handoff window.
         c.HandOffs("remote").ShouldBe(1);
         lease.LeaseId.ShouldBe(places[1]);
         (await server.PlacesAsync(Key)).ShouldBeEmpty();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>What comes over the wake channel is not trusted: a grant that nobody waits for is given back, and what is no grant is ignored.</summary>
+/// <summary>Verifies that wake channel messages aren't trusted. An unexpected handoff is released, and any other message is ignored.</summary>
 [Tier.Redis]
 public sealed class ForeignMessageTests(RedisServerFixture redis)
 {
@@ -22,7 +22,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         var key = $"{_prefix}:{{{escaped}}}";
         var id = await GrantAsync(peer, key);
 
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, $"the grant of {id} was given back");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, $"the grant of {id} was released");
 
         await using var lease = await peer.Locks.Mutex(name).TryAcquireAsync().WithPatience();
         lease.ShouldNotBeNull();
@@ -88,12 +88,12 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         peer.Locks.Sweeping.ShouldBe(0);
     }
 
-    /// <summary>The process still listens, and has read what came before.</summary>
+    /// <summary>Verifies that the process is still subscribed and has handled all previous messages.</summary>
     private async Task GivesBackAsync(Peer peer)
     {
         var key = $"{_prefix}:{{{Guid.NewGuid():N}}}";
         await GrantAsync(peer, key);
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "a later grant was given back");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "a later grant was released");
     }
 
     private async Task<string> GrantAsync(Peer peer, string key)

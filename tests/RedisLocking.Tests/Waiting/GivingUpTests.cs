@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A waiter gives up in the moment in which it is granted: the grant is passed on, and nothing leaks.</summary>
+/// <summary>Verifies that when a waiter leaves just as the lock is handed off to it, the lock goes to the next waiter and nothing leaks.</summary>
 [Tier.System]
 public sealed class GivingUpTests : DedicatedRedisTestBase
 {
@@ -10,8 +10,8 @@ public sealed class GivingUpTests : DedicatedRedisTestBase
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // B's clock stands, so that its asks and its time-out come when a test says so; and C's, so that only a message can
-    // serve it: a claim that ran out would not.
+    // B's clock is frozen, so its polls and timeout occur only when a test advances it. C's clock is also frozen, so C can be served only by a
+    // message, not by the expiration of a handoff window.
     private readonly ManualTime _time = new();
     private Peer _a = null!, _b = null!, _c = null!;
 
@@ -58,7 +58,7 @@ public sealed class GivingUpTests : DedicatedRedisTestBase
         var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token));
         var next = await GrantUnheardAsync(holder);
         _time.Advance(TimeSpan.FromMilliseconds(300));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the ask has taken the full TTL");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the poll has extended the lock to the full TTL");
 
         await cancellation.CancelAsync();
 
@@ -80,7 +80,7 @@ public sealed class GivingUpTests : DedicatedRedisTestBase
                 _time.Advance(TimeSpan.FromMilliseconds(10));
                 return _b.Network.ScriptCalls > answered;
             },
-            "an ask was sent");
+            "a poll was sent");
         _time.Advance(TimeSpan.FromMilliseconds(500));
         leaving.IsCompleted.ShouldBeFalse();
         _b.Network.PassReplies();
@@ -88,7 +88,7 @@ public sealed class GivingUpTests : DedicatedRedisTestBase
         (await leaving.WithPatience()).ShouldBeNull();
         await Server.UntilQueuedAsync(Key, places: 0);
 
-        // Nobody waits here any more, so the next one is answered by Redis.
+        // No local waiter remains, so the next call goes to Redis.
         var before = _b.Network.ScriptCalls;
         (await _b.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
         _b.Network.ScriptCalls.ShouldBeGreaterThan(before);
@@ -133,7 +133,7 @@ public sealed class GivingUpTests : DedicatedRedisTestBase
         holder.ThrowIfLost();
     }
 
-    /// <summary>Releases to B, which does not hear of it, with C behind B in the queue. Returns C's wait.</summary>
+    /// <summary>Hands off the lock to B while holding back its message, with C queued behind B. Returns C's pending acquire.</summary>
     private async Task<Task<ILockLease>> GrantUnheardAsync(ILockLease holder)
     {
         await _b.UntilJoinedAsync();
@@ -149,7 +149,7 @@ public sealed class GivingUpTests : DedicatedRedisTestBase
     {
         var lease = await next.WithPatience();
 
-        // What was on its way to B comes now, and must not touch what C has.
+        // Deliver what was in flight to B. It must not affect C's lease.
         _b.Network.PassReplies();
         await using (await _b.Locks.Mutex("another").AcquireAsync(TimeSpan.Zero).WithPatience())
         {

@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A release gives the lock straight to the next waiter, by message, in the order in which the processes came.</summary>
+/// <summary>Verifies that a release hands off the lock directly to the next waiter by message, in the order in which the processes arrived.</summary>
 [Tier.Redis]
 public sealed class HandOffTests(RedisServerFixture redis)
 {
@@ -19,7 +19,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     public async Task A_waiter_is_given_the_lock_by_message_and_has_it_for_a_full_TTL()
     {
         await using var a = await OpenAsync();
-        var time = new ManualTime(); // On a clock that stands B asks no more: only the message can serve it.
+        var time = new ManualTime(); // With a frozen clock, B doesn't poll, so only the message can serve it.
         await using var b = await Peer.OpenAsync(Server, _prefix, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -39,7 +39,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     public async Task A_channel_prefix_of_the_connection_string_keeps_no_message_from_its_waiter()
     {
         await using var a = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix);
-        await using var b = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix, new ManualTime()); // On a clock that stands it asks no more.
+        await using var b = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix, new ManualTime()); // With a frozen clock, B doesn't poll.
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
@@ -58,7 +58,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},channelPrefix=shop:");
         using var measured = new Measurements();
-        using var b = new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix }, new ManualTime(), meterFactory: measured); // It asks once.
+        using var b = new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix }, new ManualTime(), meterFactory: measured); // B polls once.
         await using (var first = await b.Mutex("first").AcquireAsync(TimeSpan.Zero).WithPatience())
         {
             var channel = $"{_prefix}:wake:{first.LeaseId.Split('/')[3]}";

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A lease that was handed over is as strong as one that was free.</summary>
+/// <summary>Verifies that a lease acquired through a handoff has the same guarantees as one acquired on a free lock.</summary>
 [Tier.Redis]
 public sealed class HandedLeaseTests : UnansweredTests
 {
@@ -45,7 +45,7 @@ public sealed class HandedLeaseTests : UnansweredTests
         var behind = last.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key, places: 2);
 
-        // As after a claim that has ended, when the lock has gone to the next waiter.
+        // Simulate an expired handoff window, after which the lock has gone to the next waiter.
         await Server.CliAsync("ZREM", $"{Key}:queue", id);
 
         (await Server.UntilQueuedAsync(Key, places: 2))[0].ShouldContain(Peer.Random);

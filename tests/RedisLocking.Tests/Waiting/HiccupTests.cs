@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Redis is away for longer than one operation may take, and callers are willing to wait.</summary>
+/// <summary>Tests callers that wait while Redis is unavailable for longer than the operation deadline.</summary>
 [Tier.System]
 public sealed class HiccupTests : UnansweredTests
 {
@@ -138,7 +138,7 @@ public sealed class HiccupTests : UnansweredTests
         lease.ThrowIfLost();
     }
 
-    // Calls without a wait fail at their deadline. After three of them, a call of each waiter has failed too.
+    // Calls without a wait fail at their deadline. After three such calls, a call of each waiter has also failed.
     private static async Task OutlastDeadlineAsync(RedisLockProvider locks)
     {
         for (var call = 0; call < 3; call++)

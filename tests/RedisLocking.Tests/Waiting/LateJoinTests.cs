@@ -3,8 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>
-/// The ask that joins the queue is kept by the network, as a packet that is retransmitted may be, and arrives when its id
-/// was given up long ago: it must not keep a lock that nobody knows to have.
+/// Verifies that a request to join the queue that the network delays until after its ID was abandoned doesn't leave a lock that no caller holds.
 /// </summary>
 [Tier.System]
 public sealed class LateJoinTests : DedicatedRedisTestBase
@@ -76,9 +75,9 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
         var before = await LastTokenAsync();
         await late.DeliverAsync().WithPatience();
 
-        // A token was taken, so the lock was; its TTL is an hour.
+        // A token was issued, so the late join acquired the lock. Its TTL is an hour, so only the sweep can free it.
         (await LastTokenAsync()).ShouldBeGreaterThan(before);
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was given back");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
     }
 
     private async Task<long> LastTokenAsync() => (await Server.CliAsync("GET", "locks:token")).Number;

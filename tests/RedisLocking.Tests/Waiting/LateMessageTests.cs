@@ -2,7 +2,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A grant holds for a claim: who hears of it later has nothing any more, and must know it.</summary>
+/// <summary>
+/// Verifies that a handoff is valid only during the handoff window, and that a waiter that receives the message later doesn't use the lock.
+/// </summary>
 [Tier.System]
 public sealed class LateMessageTests
 {
@@ -25,7 +27,7 @@ public sealed class LateMessageTests
         await holder.DisposeAsync();
         await server.UntilHeldByAsync(Key, b);
 
-        // B's claim runs out unheard, and C has the lock: B's message is still on its way.
+        // B's handoff window expires while its message is still in flight, and C acquires the lock.
         var other = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
         b.Network.PassReplies();
 
@@ -51,14 +53,14 @@ public sealed class LateMessageTests
         b.Network.HoldReplies();
         await holder.DisposeAsync();
 
-        // B asks when its own clock says so, which is now: the message and the answer come together, and both grant.
+        // Advance B's clock to trigger a poll, so that the message and the poll's reply arrive together and both report the handoff.
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 time.Advance(TimeSpan.FromMilliseconds(100));
                 return (await server.CliAsync("PTTL", Key)).Number > 5_000;
             },
-            "an ask has found the grant");
+            "a poll has found the handoff");
         b.Network.PassReplies();
 
         var lease = await first.WithPatience();

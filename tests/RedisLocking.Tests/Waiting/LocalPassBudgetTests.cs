@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Passing a lock on inside a process keeps no other process waiting.</summary>
+/// <summary>Verifies that passing a lock within a process doesn't starve other processes.</summary>
 [Tier.System]
 public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHelper output)
 {
@@ -36,7 +36,7 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
             await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(Long);
             served.Add(peer);
 
-            // A turn ends when the other process stands in the queue again: the one that is served next, but for the last.
+            // Except on the last turn, end the turn only after the other process, which is served next, has rejoined the queue.
             if (served.Count < 12)
                 await Server.UntilQueuedAsync(Key);
         }
@@ -62,7 +62,7 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
 
         await stop.CancelAsync();
         await Task.WhenAll(workers).WithPatience();
-        output.WriteLine($"waited {longest.TotalMilliseconds:0} ms at most, beside {grants} grants");
+        output.WriteLine($"waited {longest.TotalMilliseconds:0} ms at most, during {grants} competing acquisitions");
         longest.ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         async Task LoopAsync()

@@ -2,7 +2,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Inside one process a released lock goes to the next waiter without a round trip, when that one asked for the same.</summary>
+/// <summary>
+/// Verifies that a released lock goes to the next waiter in the same process without a round trip, if that waiter requested the same options.
+/// </summary>
 [Tier.Redis]
 public sealed class LocalPassTests(RedisServerFixture redis)
 {
@@ -29,7 +31,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await holder.DisposeAsync();
         await Task.WhenAll(waiters).WithPatience();
 
-        // Tokens for those who wait, 2,048 at a time, and the last release; the two more are renewals, should this take 10 s.
+        // Expect one token request per 2,048 waiters, plus the final release. The two extra calls allow for renewals if this takes 10 s.
         (here.Network.ScriptCalls - before).ShouldBeInRange(topUps + 1, topUps + 3);
         served.Select(one => one.Waiter).ShouldBe(Enumerable.Range(0, count));
         FencingToken[] tokens = [holder.FencingToken, .. served.Select(one => one.Token)];
@@ -161,7 +163,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         TimeProvider.System.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.5));
     }
 
-    // Ten seconds of passing: what a busy machine makes of 50 ms is not what these tests are about.
+    // Use a 10-second pass budget, so that a busy machine doesn't affect these tests.
     private Task<Peer> OpenAsync(Action<RedisLockOptions>? configure = null) => Peer.OpenAsync(Server, _prefix, options =>
     {
         options.LocalPassBudget = TimeSpan.FromSeconds(10);

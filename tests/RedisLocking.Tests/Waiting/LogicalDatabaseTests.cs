@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Two logical databases of one server, with the same key prefix and the same names. Their keys are apart, but Redis hands every message to the clients of both.</summary>
+/// <summary>
+/// Tests two logical databases on one server that use the same key prefix and lock names. Their keys are separate, but Redis delivers every message
+/// to the clients of both.
+/// </summary>
 [Tier.Redis]
 public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 {
@@ -11,7 +14,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // Renewals come every twenty minutes: a holder that knows before was told.
+    // Renewals occur every 20 minutes, so a holder that detects the loss sooner must have been notified.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
     private readonly ManualTime _time = new();
@@ -23,7 +26,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _staging = DisposeAfterTest(await OpenAsync(database: 1));
         _production = DisposeAfterTest(await OpenAsync(database: 2));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both hear of forced releases");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both are subscribed to forced releases");
     }
 
     [Fact]
@@ -31,7 +34,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     {
         var staged = await _staging.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
         var real = await _production.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var waiter = await OpenAsync(database: 2, _time); // On a clock that stands it asks no more: only a message can serve it.
+        await using var waiter = await OpenAsync(database: 2, _time); // With a frozen clock, only a message can serve it.
         var waiting = waiter.Locks.Mutex(Name).AcquireAsync(Long).AsTask();
         await waiter.UntilJoinedAsync();
 
@@ -99,7 +102,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
         real.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
-    /// <summary>Returns when production has heard of a forced release that came after those of the test.</summary>
+    /// <summary>Waits until production has received a new forced release, and therefore all previous ones.</summary>
     private async Task UntilHeardInProductionAsync()
     {
         await using var last = await _production.Locks.Mutex("last").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Nothing depends on a message: what is not heard is found by asking.</summary>
+/// <summary>Verifies that waiters don't depend on messages, because polling detects any handoff whose message was lost.</summary>
 [Tier.System]
 public sealed class LostMessageTests(ITestOutputHelper output)
 {
@@ -22,7 +22,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var place = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
 
-        // It could be heard when it asked and cannot be heard now: to the release it is dead, and its place is dropped.
+        // B was subscribed when it polled but isn't now, so the release considers it dead and removes its queue entry.
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await holder.DisposeAsync();
@@ -34,7 +34,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
                 time.Advance(TimeSpan.FromMilliseconds(50));
                 return waiting.IsCompleted;
             },
-            "the waiter was served by its next ask");
+            "the waiter was served by its next poll");
         await using var lease = await waiting;
         lease.LeaseId.ShouldNotBe(place);
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
@@ -51,7 +51,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var place = (await server.UntilQueuedAsync(Key))[0];
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZSCORE", $"{Key}:queue", place)).Text == "1", "the place is marked as unheard");
+        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZSCORE", $"{Key}:queue", place)).Text == "1", "the queue entry is marked as unsubscribed");
 
         var began = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
@@ -96,7 +96,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await b.UntilJoinedAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
 
-        // Mostly the client subscribes anew by itself; where it does not, the next ask sees to it.
+        // The client usually resubscribes automatically. If it doesn't, the next poll restores the subscription.
         await Eventually.BecomesTrueAsync(
             async () =>
             {
@@ -105,7 +105,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             },
             "the process listens on its wake channel");
 
-        // From here on its clock stands again: it asks no more.
+        // From here on, B's clock is frozen again, so B no longer polls.
         await holder.DisposeAsync();
         await using var lease = await waiting.WithPatience();
         lease.LeaseId.ShouldBe(place);
@@ -122,13 +122,12 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
 
-        // The user loses the right to its channel, and with it the subscription, without the connection's end; then it is
-        // given back. Only an ask notices. The client tries several times while it connects again, so the right comes back
-        // only when the refusals have stopped.
+        // Revoking the channel permission drops the subscription, which only a poll detects. The client retries multiple times while it reconnects,
+        // so restore the permission only after the rejections have stopped.
         await server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
         await server.UntilUnheardAsync(b);
         async Task<bool> WasRefusedAsync() => (await server.CliAsync("ACL", "LOG")).ToString().Contains(b.WakeChannel, StringComparison.Ordinal);
-        await Eventually.BecomesTrueAsync(WasRefusedAsync, "the client was refused its channel");
+        await Eventually.BecomesTrueAsync(WasRefusedAsync, "the client was denied access to its channel");
         await Eventually.BecomesTrueAsync(
             async () =>
             {

@@ -2,7 +2,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A lease that is lost while others wait for it in the same process: its holder is told, and the next one contends.</summary>
+/// <summary>
+/// Verifies that when a lease is lost while other callers in the process wait, its holder is notified and the next waiter requests the lock.
+/// </summary>
 [Tier.Redis]
 public sealed class LostUnderWaitersTests(RedisServerFixture redis)
 {

@@ -3,13 +3,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A permission that is missing when a lock is held already is reported as that, and never as a lock that is lost or held by somebody else.</summary>
+/// <summary>Verifies that a permission that is revoked while a lock is held is reported as a permission error, never as a lost lock or a conflict.</summary>
 [Tier.System]
 public sealed class MissingPermissionTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    // What waiting, connecting and looking at locks need, and a release or renewal does not.
+    // Commands that are needed for waiting, connecting, and inspecting locks, but not for a release or renewal.
     private static readonly string[] Elsewhere = ["info", "subscribe", "unsubscribe", "scan", "zcount", "zrangebyscore"];
 
     private RestrictedRedis _redis = null!;
@@ -73,7 +73,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
         await using var lease = await AcquireAsync(locks, session, kind, "order:42").WithPatience();
 
         await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", "-mget");
-        await Eventually.BecomesTrueAsync(() => log.Count("lacks a permission, +mget ") > 0, "the log names the permission");
+        await Eventually.BecomesTrueAsync(() => log.Count("lacks a permission, +mget ") > 0, "the log reports the permission");
         await lease.Lost.CancelledAsync();
 
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain(kind == "session" ? "its session is over" : "its TTL passed");

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>What becomes of waiters when their provider closes, or their Redis goes.</summary>
+/// <summary>Tests waiters whose provider closes or whose Redis server becomes unavailable.</summary>
 [Tier.System]
 public sealed class OutageTests
 {
@@ -13,7 +13,7 @@ public sealed class OutageTests
     [Fact]
     public async Task A_provider_that_closes_has_left_the_queue_when_it_is_closed()
     {
-        // A server that never ran the script with which one leaves: it must be loaded while the provider closes.
+        // Use a new server, so that the leave script must be loaded while the provider closes.
         await using var server = await RedisServer.StartAsync();
         await using var a = Providers.Open(server);
         await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -45,7 +45,7 @@ public sealed class OutageTests
 
         var closing = b.Locks.DisposeAsync();
 
-        // C's clock stands, so only a grant that was passed on can serve it.
+        // C's clock is frozen, so only a handoff message can serve it.
         await using var lease = await next.WithPatience();
         await Should.ThrowAsync<LockUnavailableException>(() => closed.WithPatience());
         b.Network.PassReplies();
@@ -66,7 +66,7 @@ public sealed class OutageTests
         b.Network.PassReplies();
         await closing;
 
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "the lock was given back", TimeSpan.FromSeconds(10));
+        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "the lock was released", TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class OutageTests
         await peer.CutOffAsync();
         await Eventually.BecomesTrueAsync(
             async () => (await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask())).Message.Contains("no connection", StringComparison.Ordinal),
-            "the client has noticed");
+            "the client has detected the outage");
         var before = Calls();
 
         var callers = Enumerable.Range(0, 200).Select(index => peer.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).AsTask()).ToArray();

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>One process among several that want the same locks: a provider of its own, its metrics, and its own way to the server.</summary>
+/// <summary>Simulates one of multiple competing processes, with a separate provider, metrics, and network proxy.</summary>
 internal sealed class Peer : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = Patience.ForCall;
@@ -39,12 +39,12 @@ internal sealed class Peer : IAsyncDisposable
 
     public TcpProxy Network { get; }
 
-    /// <summary>The part of its lease ids that is nobody else's.</summary>
+    /// <summary>Gets the random part of the lease IDs that identifies this process.</summary>
     public string Random { get; }
 
     public string WakeChannel { get; }
 
-    /// <summary>Connected and listening on its wake channel; every script is loaded, so that a step is one command.</summary>
+    /// <summary>Opens a peer and waits until it's subscribed to its wake channel. All scripts are loaded, so each step is a single command.</summary>
     public static async Task<Peer> OpenAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
         var peer = await OpenUnheardAsync(server, prefix, configure, time);
@@ -52,7 +52,7 @@ internal sealed class Peer : IAsyncDisposable
         return peer;
     }
 
-    /// <summary>Connected; whether it may listen is not waited for.</summary>
+    /// <summary>Opens a peer without waiting for its subscription.</summary>
     public static async Task<Peer> OpenUnheardAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
         foreach (var script in Scripts)
@@ -66,14 +66,14 @@ internal sealed class Peer : IAsyncDisposable
         return new Peer(locks, measured, network, time, leaseId.Split('/')[3], prefix);
     }
 
-    /// <summary>Grants to somebody who waited here, by how they came: local, remote or promoted.</summary>
+    /// <summary>Returns the number of handoffs of the specified type to waiters in this process: local, remote, or promoted.</summary>
     public double HandOffs(string how, string kind = "mutex") => Measured.Sum("redislocking.handoffs", $"redislocking.handoff={how} redislocking.lock.kind={kind}");
 
-    /// <summary>Returns when the process knows that so many of its asks have joined a queue.</summary>
+    /// <summary>Waits until the process has recorded that it joined a queue the specified number of times.</summary>
     public Task UntilJoinedAsync(int times = 1, string kind = "mutex") => Eventually.BecomesTrueAsync(
-        () => Measured.Count("redislocking.queue.length", $"redislocking.lock.kind={kind} redislocking.queue=remote") >= times, "the process has its place in the queue");
+        () => Measured.Count("redislocking.queue.length", $"redislocking.lock.kind={kind} redislocking.queue=remote") >= times, "the process has joined the queue");
 
-    /// <summary>Begins a wait for a held mutex as on a slow network. The next timed call is then an ask, and not a stay.</summary>
+    /// <summary>Starts waiting for a held mutex as if on a slow network, so that the next scheduled call is a poll rather than a keep-alive.</summary>
     public async Task<Task<ILockLease>> JoinSlowlyAsync(Func<ValueTask<ILockLease>> wait)
     {
         var (calls, bytes) = (Network.ScriptCalls, Network.BytesToServer);
@@ -89,7 +89,7 @@ internal sealed class Peer : IAsyncDisposable
         return waiting;
     }
 
-    /// <summary>As a host that goes away: its connections end, and no new one comes to be.</summary>
+    /// <summary>Simulates an unreachable host by dropping its connections and refusing new ones.</summary>
     public async Task CutOffAsync()
     {
         await Network.RefuseConnectionsAsync();
@@ -101,7 +101,7 @@ internal sealed class Peer : IAsyncDisposable
         Network.PassReplies();
         var closing = Locks.DisposeAsync();
 
-        // A test that failed may have left a lease, and on a clock that stands it would be waited for without an end.
+        // A failed test might have left a lease. With a frozen clock, disposal would wait for it forever.
         _time?.Advance(Deadline);
         await closing;
         await Network.DisposeAsync();

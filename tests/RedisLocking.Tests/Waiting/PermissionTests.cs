@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>What the user of a Redis with ACLs must be allowed: the line of docs/redis.md, no more and no less.</summary>
+/// <summary>Verifies that the ACL rules in docs/redis.md are both necessary and sufficient.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests : IAsyncLifetime
 {
@@ -74,7 +74,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await WaitersAsync(1, waiting);
         await Administrator.SendAsync("CONFIG", "RESETSTAT");
 
-        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("evalsha", "calls") >= 12, "it has asked a dozen times");
+        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("evalsha", "calls") >= 12, "the waiter has polled 12 times");
 
         (await CommandsAsync("subscribe", "rejected_calls")).ShouldBeInRange(1, 6);
         await cancellation.CancelAsync();
@@ -128,7 +128,10 @@ public sealed class PermissionTests : IAsyncLifetime
             : 0;
     }
 
-    /// <summary>Granted at once, handed over, passed on, renewed, given up, lost, and heard again. The administrator uses no command of the line.</summary>
+    /// <summary>
+    /// Exercises immediate acquisition, handoff, local pass, renewal, cancellation, loss, and resubscription. The administrator uses none of the
+    /// documented commands.
+    /// </summary>
     private async Task EverythingAsync(RedisLockProvider a, RedisLockProvider b)
     {
         var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -157,14 +160,14 @@ public sealed class PermissionTests : IAsyncLifetime
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
     }
 
-    /// <summary>Readers of whom one dies, a writer who waits for them, and a semaphore that is asked for as something else.</summary>
+    /// <summary>Exercises readers of which one expires, a writer that waits for them, an election, and a semaphore that is requested as a mutex.</summary>
     private async Task EveryKindAsync(RedisLockProvider a, RedisLockProvider b)
     {
         var reader = await a.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var dead = await b.ReadLock("catalog", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(TimeSpan.Zero).WithPatience();
         await dead.UntilLostAsync(TimeSpan.FromSeconds(30));
         var writer = b.WriteLock("catalog").AcquireAsync(Long).AsTask();
-        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("zremrangebyscore", "calls") > 0, "the dead reader was taken out");
+        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("zremrangebyscore", "calls") > 0, "the dead reader was removed");
         await reader.ReleaseAsync().WithPatience();
         await (await writer.WithPatience()).ReleaseAsync().WithPatience();
 
@@ -189,7 +192,7 @@ public sealed class PermissionTests : IAsyncLifetime
         }
     }
 
-    /// <summary>This client outlives the provider, which therefore ends its subscriptions.</summary>
+    /// <summary>Uses a client that outlives the provider, so that the provider must unsubscribe.</summary>
     private async Task OnTheApplicationsClientAsync()
     {
         using var client = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
@@ -198,18 +201,18 @@ public sealed class PermissionTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "it has subscribed");
     }
 
-    /// <summary>Takes the channel away, which ends the subscriptions, and gives it back: the next ask has them made again.</summary>
+    /// <summary>Revokes the channel permission, which drops the subscriptions, and then restores it so that the next poll resubscribes.</summary>
     private async Task DeafenAsync()
     {
         await NothingOfOursWasRefusedAsync();
         await Administrator.SendAsync("ACL", "SETUSER", "default", "resetchannels");
         await Eventually.BecomesTrueAsync(
-            async () => (await Administrator.SendAsync("ACL", "LOG")).ToString().Contains("locks:wake:", StringComparison.Ordinal), "a subscription was refused");
+            async () => (await Administrator.SendAsync("ACL", "LOG")).ToString().Contains("locks:wake:", StringComparison.Ordinal), "a subscription was rejected");
 
-        // Both clients subscribe to their two channels again when they reconnect, and the waiter whenever an ask tells it that nobody listens.
-        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("subscribe", "rejected_calls") > 4, "an ask was told that nobody listens");
+        // Both clients resubscribe to their two channels when they reconnect. The waiter also resubscribes whenever a poll reports no subscriber.
+        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("subscribe", "rejected_calls") > 4, "a poll reported no subscriber");
         await Administrator.SendAsync("ACL", "SETUSER", "default", "&locks:wake:*");
-        await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 0, "somebody listens again");
+        await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 0, "a subscription was restored");
         await Administrator.SendAsync("ACL", "LOG", "RESET");
     }
 

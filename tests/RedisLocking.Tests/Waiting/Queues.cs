@@ -4,14 +4,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Who waits, and who listens, as the server sees it.</summary>
+/// <summary>Inspects waiters and subscriptions on the Redis server.</summary>
 internal static partial class Queues
 {
-    /// <summary>The lease ids that wait for the lock, the first one first.</summary>
+    /// <summary>Returns the lease IDs that are waiting for the lock, in queue order.</summary>
     public static async Task<IReadOnlyList<string>> PlacesAsync(this RedisServer server, string lockKey) =>
         [.. (await server.CliAsync("ZRANGE", $"{lockKey}:queue", "0", "-1")).Texts.Select(id => id!)];
 
-    /// <summary>Returns when so many processes wait for the lock, with their lease ids.</summary>
+    /// <summary>Waits until the queue has the specified number of entries, and returns their lease IDs.</summary>
     public static async Task<IReadOnlyList<string>> UntilQueuedAsync(this RedisServer server, string lockKey, int places = 1)
     {
         IReadOnlyList<string> ids = [];
@@ -23,22 +23,22 @@ internal static partial class Queues
         Eventually.BecomesTrueAsync(async () => await server.IsHeardAsync(peer), "the process listens on its wake channel");
 
     public static Task UntilUnheardAsync(this RedisServer server, Peer peer) =>
-        Eventually.BecomesTrueAsync(async () => !await server.IsHeardAsync(peer), "nobody listens on the process's wake channel");
+        Eventually.BecomesTrueAsync(async () => !await server.IsHeardAsync(peer), "the process's wake channel has no subscriber");
 
-    /// <summary>Returns when the lock's value is a lease id of that process.</summary>
+    /// <summary>Waits until the lock's value is a lease ID of the specified process.</summary>
     public static Task UntilHeldByAsync(this RedisServer server, string lockKey, Peer peer) =>
         Eventually.BecomesTrueAsync(
             async () => (await server.CliAsync("GET", lockKey)).Text?.Contains($"/{peer.Random}/", StringComparison.Ordinal) == true,
             $"{lockKey} is held by the process {peer.Random}");
 
-    /// <summary>Returns when the server has run one more script, of whomever.</summary>
+    /// <summary>Waits until the server has run one more script for any client.</summary>
     public static async Task UntilAskedAsync(this RedisServer server)
     {
         var before = await server.ScriptsRunAsync();
         await server.UntilAskedAsync(before);
     }
 
-    /// <summary>Returns when the server has run more scripts than so many.</summary>
+    /// <summary>Waits until the server has run more than the specified number of scripts.</summary>
     public static async Task UntilAskedAsync(this RedisServer server, long before)
     {
         await Eventually.BecomesTrueAsync(async () => await server.ScriptsRunAsync() > before, "one more script was run");

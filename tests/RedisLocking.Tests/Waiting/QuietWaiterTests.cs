@@ -3,7 +3,7 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A waiter that has waited for a while sends a call every few seconds, and still notices what it must.</summary>
+/// <summary>Verifies that a quiet waiter, which sends a call only every few seconds after waiting for a while, still detects changes in time.</summary>
 [Tier.System]
 public sealed class QuietWaiterTests : DedicatedRedisTestBase
 {
@@ -67,7 +67,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [InlineData("write")]
     public async Task A_quiet_waiter_asks_when_the_MinHold_of_a_released_lease_ends(string kind)
     {
-        // The clock of this holder stands still, so the rest is the whole time.
+        // This holder's clock is frozen, so the entire MinHold remains at the release.
         await using var holder = await Peer.OpenAsync(Server, time: new ManualTime());
         var options = new LeaseOptions { Ttl = Long, MinHold = TimeSpan.FromMilliseconds(200) };
         var held = await (kind == "mutex" ? holder.Locks.Mutex("order:42", options) : holder.Locks.WriteLock("order:42", options)).AcquireAsync(TimeSpan.Zero);
@@ -111,7 +111,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1", "PX", "200");
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
 
-        // On a busy machine, the lease may be over before the first call.
+        // On a busy machine, the lease might expire before the first call.
         await Eventually.BecomesTrueAsync(() => waiting.IsCompleted || _quiet.Measured.Count("redislocking.queue.length", Remote) > 0, "it waits");
         await Server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
         _time.Advance(TimeSpan.FromMilliseconds(210));
@@ -127,7 +127,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await UntilQuietAsync();
 
-        // The next stay finds a lease with at most three seconds left.
+        // The next keep-alive finds a lease with at most three seconds left.
         await Server.CliAsync("PEXPIRE", Key, "3000");
         await UntilNextCallAsync();
         await Server.CliAsync("PEXPIRE", Key, "0");
@@ -232,7 +232,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
                 _time.Advance(TimeSpan.FromSeconds(1));
                 return last.IsCompleted;
             },
-            "the wait has ended");
+            "the wait has completed");
 
         await Should.ThrowAsync<LockUnavailableException>(last);
     }
@@ -252,7 +252,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         _time.Advance(Step + TimeSpan.FromMilliseconds(10));
         _quiet.Network.PassReplies();
 
-        await Eventually.BecomesTrueAsync(() => _quiet.Measured.Sum("redislocking.call.locks", "redislocking.operation=stay") >= Locks, "each place was kept");
+        await Eventually.BecomesTrueAsync(() => _quiet.Measured.Sum("redislocking.call.locks", "redislocking.operation=stay") >= Locks, "each queue entry was kept alive");
         (_quiet.Network.ScriptCalls - before).ShouldBeLessThan(20);
     }
 
@@ -263,7 +263,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         _ => peer.Locks.WriteLock("order:42"),
     };
 
-    /// <summary>Begins a wait on a place that is already quiet, because an earlier waiter has left it.</summary>
+    /// <summary>Starts a wait that inherits a queue entry that is already quiet from a previous waiter.</summary>
     private async Task<Task<ILockLease?>> QuietWaiterAsync(TimeSpan wait)
     {
         using var earlier = new CancellationTokenSource();
@@ -274,7 +274,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         return waiting;
     }
 
-    /// <summary>Returns right after a call, when the next one is over four seconds away.</summary>
+    /// <summary>Completes right after a call, once the interval between calls exceeds four seconds.</summary>
     private async Task UntilQuietAsync(string kind = "mutex")
     {
         await _quiet.UntilJoinedAsync(kind: kind);
@@ -282,7 +282,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
             calls.ShouldBeLessThan(100, "the waiter never becomes quiet");
     }
 
-    /// <summary>Lets time pass until the waiter has sent a call and got its answer. Returns that time.</summary>
+    /// <summary>Advances the clock until the waiter has sent a call and received its reply, and returns the elapsed time.</summary>
     private async Task<TimeSpan> UntilNextCallAsync()
     {
         var began = _time.GetTimestamp();
@@ -298,12 +298,14 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         }
         while (_quiet.Network.ScriptCalls == before + 1);
 
-        // The echo takes another connection. If it is late, the waiter only becomes quiet later.
+        // The Pub/Sub probe uses another connection. If it's delayed, the waiter just becomes quiet later.
         await Task.Delay(50);
         return _time.GetElapsedTime(began);
     }
 
-    /// <summary>Returns the lease that comes after this time. A second and third turn cover a message that a busy machine has delayed.</summary>
+    /// <summary>
+    /// Advances the clock by the specified time and returns the lease. Two more rounds allow for a message that a busy machine has delayed.
+    /// </summary>
     private async Task<ILockLease> WithinAsync(Task<ILockLease> waiting, TimeSpan time)
     {
         for (var turn = 0; turn < 3 && !waiting.IsCompleted; turn++)

@@ -2,13 +2,15 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>One coordinator per lock and process: a duplicate that arrives at the same server is refused without a command to Redis.</summary>
+/// <summary>
+/// Verifies that each process has one coordinator per lock, so a duplicate request in the same process gets a conflict without a Redis command.
+/// </summary>
 [Tier.Redis]
 public sealed class RefusalTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
-    // No ask and no renewal is ever due, so that every command has the call under test as its cause.
+    // With a frozen clock, no poll or renewal becomes due, so every command is caused by the call under test.
     private readonly ManualTime _time = new();
     private Peer _here = null!, _elsewhere = null!;
 
@@ -108,7 +110,7 @@ public sealed class RefusalTests : DedicatedRedisTestBase
         await using var lease = await waiting.WithPatience();
     }
 
-    /// <summary>Starts so many acquires of one lock before the first has its answer; returns them and how many commands they sent.</summary>
+    /// <summary>Starts multiple acquires of one lock before the first reply arrives. Returns their tasks and the number of commands that they sent.</summary>
     private async Task<(Task<ILockLease?>[] Duplicates, long Requests)> TogetherAsync(int count)
     {
         var before = _here.Network.ScriptCalls;

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A promoted replica may lack a grant, and still have the holder's place in the queue.</summary>
+/// <summary>Tests a promoted replica that missed an acquisition and still has the holder's entry in the queue.</summary>
 [Tier.Redis]
 public sealed class SecondHandOffTests
 {
@@ -30,7 +30,7 @@ public sealed class SecondHandOffTests
         await server.CliAsync("ZADD", Key + ":queue", "0.5", lease.LeaseId);
         await between.DisposeAsync();
 
-        await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the holder was told");
+        await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the holder was notified");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await using var last = await behind;
     }

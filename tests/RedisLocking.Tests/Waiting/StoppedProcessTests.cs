@@ -3,7 +3,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Processes that are stopped or killed while they hold or wait: what is left of them keeps nobody waiting for long.</summary>
+/// <summary>Verifies that a holder or waiter whose process is paused or killed doesn't block other callers for long.</summary>
 [Tier.System]
 public sealed class StoppedProcessTests(ITestOutputHelper output)
 {

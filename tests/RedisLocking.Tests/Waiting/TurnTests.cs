@@ -5,7 +5,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>With <see cref="RedisLockOptions.MaxTurn"/>, a process serves the callers that were waiting, although another process waits.</summary>
+/// <summary>
+/// Verifies that with <see cref="RedisLockOptions.MaxTurn"/>, a process serves the callers that were already waiting, even if another process is
+/// waiting.
+/// </summary>
 [Tier.Redis]
 public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
 {
@@ -14,9 +17,9 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
     public static MatrixTheoryData<string, (double MaxTurn, double RoundTrip, double Work, int Served)> Turns => new(
         ["mutex", "semaphore", "write"],
         [
-            (25, 1.5, 3, Callers), // Those that came later wait for the next turn.
+            (25, 1.5, 3, Callers), // Callers that arrive later wait for the next turn.
             (7, 1.5, 3, 3),
-            (25, 0.25, 3, 2), // 16 round trips are over.
+            (25, 0.25, 3, 2), // 16 round trips have elapsed.
             (25, 1.5, 30, 1),
             (0, 1.5, 3, 1),
         ]);
@@ -72,7 +75,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         var calls = busy.Network.ScriptCalls;
         busy.Network.HoldRequests();
         await holder.DisposeAsync();
-        await Eventually.BecomesTrueAsync(() => busy.Network.ScriptCalls > calls, "the process asks for its grant");
+        await Eventually.BecomesTrueAsync(() => busy.Network.ScriptCalls > calls, "the process polls for its handoff");
         Time.Advance(TimeSpan.FromMilliseconds(3));
         busy.Network.PassRequests();
 
@@ -93,7 +96,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         var callers = await BeginTurnAsync(busy, kind, roundTrip: 1);
         var first = (RedisLease)await callers[0];
 
-        // The clock stands, so the place that the semaphore keeps in the queue learns of the free lock only from the other process.
+        // The clock is frozen, so only the other process's request makes the semaphore's queue entry detect the free lock.
         await Server.UntilQueuedAsync(Key, places: kind == "mutex" ? 0 : 1);
         await Server.CliAsync("DEL", Key);
         Time.Advance(new RedisLockOptions().LocalPassBudget);
@@ -114,7 +117,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
 
     private Task<Peer> OpenAsync(double maxTurn) => Peer.OpenAsync(Server, Prefix, options => options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn), Time);
 
-    /// <summary>Returns when the first caller has the lock. All have come before Redis answered.</summary>
+    /// <summary>Completes when the first caller holds the lock. All callers arrive before Redis replies.</summary>
     private async Task<List<Task<ILockLease>>> BeginTurnAsync(Peer peer, string kind, double roundTrip)
     {
         var callers = await RequestWithRepliesHeldAsync(peer, kind);

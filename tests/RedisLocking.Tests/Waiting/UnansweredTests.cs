@@ -2,10 +2,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>One whose answers are lost, and others beside it, on a server of their own.</summary>
+/// <summary>Base class for tests with a dedicated server, one process whose replies can be lost, and a competing process.</summary>
 public abstract class UnansweredTests : DedicatedRedisTestBase
 {
-    // A TTL that ends nothing while a test runs: what is freed was freed by somebody.
+    // This TTL doesn't expire during a test, so a lock that becomes free must have been released.
     protected static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
     private protected Peer Others { get; private set; } = null!;

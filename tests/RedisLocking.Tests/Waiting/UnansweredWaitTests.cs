@@ -19,11 +19,11 @@ public sealed class UnansweredWaitTests
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
         proxy.HoldReplies();
         await Task.Delay(TimeSpan.FromSeconds(2));
-        waiting.IsCompleted.ShouldBeFalse("nobody has answered yet");
+        waiting.IsCompleted.ShouldBeFalse("the reply has not arrived yet");
         proxy.PassReplies();
 
         (await waiting.WaitAsync(TimeSpan.FromSeconds(30))).ShouldBeNull();
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token", "locks:{order:42}"], "the place is left");
+        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token", "locks:{order:42}"], "the queue entry is removed");
         held.ThrowIfLost();
     }
 }
