@@ -4,7 +4,7 @@ using RedisLocking.ContractTests.Providers;
 
 namespace RedisLocking.ContractTests;
 
-/// <summary>Keeps a new provider, or a new suite, from being left out quietly.</summary>
+/// <summary>Ensures that a new provider or contract isn't silently left untested.</summary>
 [Tier.Unit]
 public sealed class EveryProviderRunsEveryContract
 {

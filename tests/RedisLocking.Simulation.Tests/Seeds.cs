@@ -2,10 +2,13 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests;
 
-/// <summary>Plays seeds. It takes over the thread pool, so it needs a process of its own.</summary>
+/// <summary>Runs seeds. It limits the thread pool to one thread, so it needs a dedicated process.</summary>
 internal static class Seeds
 {
-    /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Without lines it stops there.</summary>
+    /// <summary>
+    /// Prints the first seed that breaks each promise, with the last lines of its trace. If <paramref name="lines"/> is zero, stops at the first
+    /// failure.
+    /// </summary>
     public static int Play(int first, int count, int lines) => OnOneThread(async () =>
     {
         var failures = new Dictionary<string, List<int>>();
@@ -28,7 +31,7 @@ internal static class Seeds
         return Math.Sign(failed);
     });
 
-    /// <summary>Prints the whole traces.</summary>
+    /// <summary>Prints the complete trace of each seed.</summary>
     public static int Trace(int first, int count) => OnOneThread(async () =>
     {
         foreach (var seed in Enumerable.Range(first, count))

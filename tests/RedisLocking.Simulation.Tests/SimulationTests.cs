@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RedisLocking.Simulation.Tests;
 
-/// <summary>The engine under seeded orders and faults. <c>tests/run.sh simulate</c> plays other seeds.</summary>
+/// <summary>Tests the engine with seeded event orders and faults. <c>tests/run.sh simulate</c> runs additional seeds.</summary>
 [Tier.Unit]
 public sealed class SimulationTests
 {
@@ -16,12 +16,12 @@ public sealed class SimulationTests
     }
 
     [Theory]
-    [InlineData("13880")] // A message about a grant arrives during a shutdown, while the holder still works.
-    [InlineData("262436")] // A request wakes from a long pause, and is refused before the timer of its lease has rung.
-    [InlineData("338561")] // A message about a grant arrives while its provider closes.
-    [InlineData("434333")] // So does an answer.
-    [InlineData("458937")] // A join arrives in a hold-off, after its leave.
-    [InlineData("664607")] // A permit that Redis has lost passes on in its turn, after the budget.
+    [InlineData("13880")] // A handoff message arrives during shutdown, while the holder is still working.
+    [InlineData("262436")] // A request resumes after a long pause and is rejected before its lease's timer fires.
+    [InlineData("338561")] // A handoff message arrives while its provider closes.
+    [InlineData("434333")] // A reply that grants the lock arrives while its provider closes.
+    [InlineData("458937")] // A join arrives during a hold-off, after its leave.
+    [InlineData("664607")] // A permit that Redis has lost is passed during its turn, after the budget.
     [InlineData("751969")] // A promoted replica has the reader, but not its upgrade.
     public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) => (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.Testing.Tests;
 
-/// <summary>Every kind of lock, each of which "order:42" is a part or all of.</summary>
+/// <summary>Specifies a kind of lock. Each lock is named "order:42" or includes a lock with that name.</summary>
 public enum Kind
 {
     Mutex,

@@ -124,7 +124,7 @@ public abstract partial class AdministrationContract<TFixture>
 
     private async Task<List<string>> NamesAsync(string prefix)
     {
-        var names = new HashSet<string>(StringComparer.Ordinal); // A store may find a lock twice.
+        var names = new HashSet<string>(StringComparer.Ordinal); // A store can return a lock twice.
         await foreach (var one in Administration.ListAllAsync(prefix))
             names.Add(one.Name.Value);
         return [.. names];

@@ -4,7 +4,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Administration;
 
-/// <summary>What an administrator sees and may do. The parts: looking at one lock (here), listing, taking locks away.</summary>
+/// <summary>
+/// Defines the contract of lock administration. This file covers inspecting one lock, and the other files cover listing and forced releases.
+/// </summary>
 public abstract partial class AdministrationContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -1,6 +1,6 @@
 namespace RedisLocking.ContractTests.Administration;
 
-/// <summary>Names and owners that somebody's escaping could trip over.</summary>
+/// <summary>Provides names and owners that could break incorrect escaping.</summary>
 public static class OddTexts
 {
     public static TheoryData<string> Names => ["{a}", "a}b{c", "{}", "100%", "two words ", " ", "ä\u65e5\U0001F512", "a*b[c]?\\d^e-f", "line\nbreak", "\"quoted\":'x'", "queue", "a:queue"];

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-/// <summary>A cycle of mutexes has one victim, and no other wait is ended.</summary>
+/// <summary>Verifies that a cycle of mutexes has exactly one victim, and that no other wait fails.</summary>
 public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-/// <summary>Which wait is the victim, for every kind of lock, and what an administrator sees before.</summary>
+/// <summary>Verifies which wait becomes the deadlock victim for each kind of lock, and what an administrator sees beforehand.</summary>
 public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

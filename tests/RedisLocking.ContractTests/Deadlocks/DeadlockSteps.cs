@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-/// <summary>The steps that the suites about deadlocks share.</summary>
+/// <summary>Provides the helpers that the deadlock contracts share.</summary>
 public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? options = null)
     : ProviderContract(fixture, options ?? new DeadlockOptions { SearchAfter = SearchAfter })
 {
@@ -11,7 +11,10 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
 
     protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock one) => HoldingFlow.StartAsync(() => one.AcquireAsync(LongWait));
 
-    /// <summary>Lets the flow wait for another lock, and then release all that it has. Returns null unless it was a victim.</summary>
+    /// <summary>
+    /// Makes the flow wait for another lock and then release all its locks. Returns the exception if the wait failed with a deadlock, or null
+    /// otherwise.
+    /// </summary>
     protected static async Task<LockDeadlockException?> FinishAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted, TimeSpan? wait = null)
     {
         await using var held = flow;
@@ -27,10 +30,10 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
         }
     }
 
-    /// <summary>Lets time pass until the task has ended.</summary>
+    /// <summary>Advances time until the task completes.</summary>
     protected async Task<T> PassUntilAsync<T>(Task<T> task)
     {
-        await PassUntilAsync(() => Task.FromResult(task.IsCompleted), "the waits have ended");
+        await PassUntilAsync(() => Task.FromResult(task.IsCompleted), "the waits have completed");
         return await task;
     }
 
@@ -48,14 +51,14 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
 
     protected async Task TenOpposingTransfersShouldFinishAsync()
     {
-        // Both accounts are held at first, so that the transfers start together.
+        // Hold both accounts at first, so that the transfers start together.
         var start = await HoldAsync(Locks.AllOf("account:0", "account:1"));
         var transfers = Task.WhenAll(Enumerable.Range(0, 10).Select(index => Repository.Tests.Snippets.Deadlocks.TransferAsync(
             index < 5 ? Locks : OtherLocks, $"account:{index % 2}", $"account:{1 - (index % 2)}", () => Task.Delay(5), CancellationToken.None)));
         await PassSeveralSearchesAsync();
         await start.DisposeAsync();
 
-        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have ended");
+        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed");
         await transfers;
     }
 

@@ -2,7 +2,7 @@ using RedisLocking.ContractTests.Providers;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-/// <summary>With the default options, a cycle has time to end by itself.</summary>
+/// <summary>Verifies that with the default options, a cycle is given time to resolve without a victim.</summary>
 public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture, new DeadlockOptions()), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
@@ -13,7 +13,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         Task<LockDeadlockException?>[] waits = [FinishAsync(passing, Locks.Mutex("b")), FinishAsync(other, OtherLocks.Mutex("a"))];
         await PassUntilFoundAsync();
 
-        // By a task that got the lease, or by the flow itself if it has not awaited its request.
+        // Simulate a release by a task that received the lease, or by the flow itself if it hasn't awaited its request.
         await passing.Lease.DisposeAsync();
 
         (await VictimsAsync(waits)).ShouldBeEmpty();
@@ -126,12 +126,12 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
             TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(back, "b", "a"), TransferAsync(back, "b", "a"));
         await start.DisposeAsync();
 
-        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have ended", within: TimeSpan.FromMinutes(2));
+        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed", within: TimeSpan.FromMinutes(2));
         await transfers;
 
         async Task TransferAsync(ILockProvider locks, string from, string to)
         {
-            // The shortest wait whose victim is ended a whole second before its timeout.
+            // This is the shortest wait whose victim fails a full second before its timeout.
             var wait = TimeSpan.FromSeconds(10);
             for (var attempt = 1; ; attempt++)
             {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-/// <summary>The exact times of the default options, which only an injected clock can show.</summary>
+/// <summary>Verifies the exact timing of the default options, which requires an injected clock.</summary>
 [Tier.Unit]
 public sealed class VictimTimeTests
 {

@@ -55,7 +55,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await detached.CheckAsync().WithPatience()).ShouldBeNull();
         (await detached.RenewAsync().WithPatience()).ShouldBeFalse();
         (await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithPatience())).Name.ShouldBe(new LockName("a"));
-        (await detached.Parts[0].CheckAsync().WithPatience()).ShouldNotBeNull(); // What is left of it is its handle's to release.
+        (await detached.Parts[0].CheckAsync().WithPatience()).ShouldNotBeNull(); // The remaining parts must be released through the handle.
         (await detached.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await using var next = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithPatience();
     }

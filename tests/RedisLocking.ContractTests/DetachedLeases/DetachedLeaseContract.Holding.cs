@@ -9,7 +9,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Held_it_is_renewed_and_detached_again_it_has_the_same_handle(HeldAs kind)
     {
-        // Long enough for a renewal that a starved machine keeps waiting for seconds.
+        // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
         var ttl = TimeSpan.FromSeconds(5);
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(ttl).WithPatience();

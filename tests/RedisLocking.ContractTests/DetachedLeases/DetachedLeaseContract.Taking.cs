@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.DetachedLeases;
 
-// A lock that is taken for a handle from the beginning.
+// These tests acquire a lock directly as a detached lease.
 public abstract partial class DetachedLeaseContract<TFixture>
 {
     [Theory]

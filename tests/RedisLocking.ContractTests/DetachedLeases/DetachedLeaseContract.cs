@@ -4,11 +4,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.DetachedLeases;
 
-/// <summary>What a lease promises that was left to a handle. The parts: detaching and attaching (here), ending, holding, handles, owners, several locks.</summary>
+/// <summary>
+/// Defines the contract of detached leases. This file covers detaching and attaching, and the other files cover acquisition, expiration, holding,
+/// handles, owners, and multiple locks.
+/// </summary>
 public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
-    /// <summary>Outlasts every test.</summary>
+    /// <summary>A TTL that doesn't expire during any test.</summary>
     private static readonly TimeSpan LongTtl = TimeSpan.FromMinutes(10);
 
     [Theory]

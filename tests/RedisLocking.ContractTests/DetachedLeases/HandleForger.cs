@@ -4,13 +4,13 @@ using System.Text;
 
 namespace RedisLocking.ContractTests.DetachedLeases;
 
-/// <summary>What somebody could do to a handle who knows its layout: the checksum is right every time.</summary>
+/// <summary>Modifies handles as a caller that knows their layout could. The checksum of a modified handle is always valid.</summary>
 internal static class HandleForger
 {
     private const int ChecksumBytes = 4;
     private const int SecretBytes = 16;
 
-    /// <summary>The secret of the first lock in it: behind the version, and the kind with its length.</summary>
+    /// <summary>Returns the secret of the first lock in the handle, which follows the version and the length-prefixed kind.</summary>
     public static byte[] Secret(LeaseHandle handle)
     {
         var bytes = Payload(handle);
@@ -18,7 +18,7 @@ internal static class HandleForger
         return bytes[start..(start + SecretBytes)];
     }
 
-    /// <summary>One bit of the secret is another.</summary>
+    /// <summary>Returns a copy of the handle with one bit of the secret flipped.</summary>
     public static LeaseHandle OtherSecret(LeaseHandle handle)
     {
         var bytes = Payload(handle);
@@ -26,7 +26,7 @@ internal static class HandleForger
         return Sealed(bytes);
     }
 
-    /// <summary>A piece of its text (name or owner) is another of the same length.</summary>
+    /// <summary>Returns a copy of the handle in which the name or owner is replaced with a string of the same length.</summary>
     public static LeaseHandle OtherText(LeaseHandle handle, string text, string other)
     {
         var bytes = Payload(handle);

@@ -4,7 +4,7 @@ namespace RedisLocking.ContractTests.Elections;
 
 public abstract partial class ElectionContract<TFixture>
 {
-    // Two bytes each.
+    // Each character takes two bytes in UTF-8.
     private static readonly string LongestValue = new('ü', IElection.MaxValueBytes / 2);
 
     [Fact]

@@ -53,7 +53,7 @@ public abstract partial class ElectionContract<TFixture>
         await using var observer = new Observer(OtherLocks.Election("billing"));
         var truth = new List<string>();
 
-        // As fast as it goes, so that states are over before they can be told.
+        // Change the state as fast as possible, so that some states are replaced before they can be reported.
         for (var round = 0; round < 40; round++)
         {
             var leadership = await Locks.Election("billing").CampaignAsync($"{round}.0").WithPatience();

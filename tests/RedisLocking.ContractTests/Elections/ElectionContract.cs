@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Elections;
 
-/// <summary>What an election promises, whatever holds it. The parts: leading (here), losing, observing, bad input.</summary>
+/// <summary>Defines the contract of elections. This file covers leading, and the other files cover loss, detaching, observing, and invalid input.</summary>
 public abstract partial class ElectionContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

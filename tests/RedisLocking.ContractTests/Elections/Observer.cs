@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Elections;
 
-/// <summary>Observes an election, and records its changes.</summary>
+/// <summary>Observes an election and records its changes.</summary>
 internal sealed class Observer : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -22,22 +22,22 @@ internal sealed class Observer : IAsyncDisposable
 
     public LeaderInfo? Last => Told is [.., var last] ? last.Leader : null;
 
-    /// <summary>The token of each new leader.</summary>
+    /// <summary>Gets the token of each new leader.</summary>
     public IReadOnlyList<FencingToken> Tokens => [.. Told.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
 
-    /// <summary>The values in the order in which they were told; "-" where nobody led.</summary>
+    /// <summary>Gets the values in the order in which they were received, with "-" for no leader.</summary>
     public string Values => string.Join(' ', Told.Select(change => change.Leader?.Value ?? "-"));
 
-    /// <summary>Ends when the observation ends, with its exception.</summary>
+    /// <summary>Gets a task that completes when the observation stops, with its exception.</summary>
     public Task Ended => _observing;
 
     /// <summary>Waits until the last change has this value.</summary>
-    /// <param name="last">The value; null: nobody leads.</param>
+    /// <param name="last">The expected value, or null for no leader.</param>
     public async Task HearsAsync(string? last)
     {
         await Eventually.BecomesTrueAsync(
             () => _observing.IsFaulted || (Told is [.., var change] && change.Leader?.Value == last),
-            $"the observer was told of '{last ?? "nobody"}' at last");
+            $"the observer received '{last ?? "no leader"}' as its latest change");
         if (_observing.IsFaulted)
             await _observing;
     }

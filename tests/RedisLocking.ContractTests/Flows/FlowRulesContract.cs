@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Flows;
 
-/// <summary>The rules that refuse a request because of the locks that its flow has acquired.</summary>
+/// <summary>Tests the rules that reject a request because of the locks that its async flow has acquired.</summary>
 public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     : ProviderContract(fixture, new DeadlockOptions { Recursion = LockRuleAction.Refuse, Order = ["user:", "order:", "user:archive:"] }), IClassFixture<TFixture>
     where TFixture : ProviderFixture

@@ -4,7 +4,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Flows;
 
-/// <summary>Locks are not reentrant: a flow that asks for what it runs under is told so, and does not wait for itself.</summary>
+/// <summary>
+/// Verifies that locks aren't reentrant. An async flow that requests a lock that it runs under gets an exception instead of waiting for itself.
+/// </summary>
 public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

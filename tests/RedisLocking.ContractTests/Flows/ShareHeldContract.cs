@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Flows;
 
-/// <summary>With ShareHeld, a nested call runs under the lease of its caller.</summary>
+/// <summary>Verifies that with ShareHeld, a nested call runs under its caller's lease.</summary>
 public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
@@ -56,7 +56,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
             await both.DisposeAsync();
         }).WithPatience();
 
-        // The later callback runs first.
+        // Callbacks run in reverse order of registration, so a leaked callback would have run by then.
         await unfinished.CancelledAsync();
         finished.IsCancellationRequested.ShouldBeFalse();
     }

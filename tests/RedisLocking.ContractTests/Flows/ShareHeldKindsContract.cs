@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Flows;
 
-/// <summary>ShareHeld with the features that a quorum lacks.</summary>
+/// <summary>Tests ShareHeld with the features that a quorum provider doesn't support.</summary>
 public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Idempotency;
 
-/// <summary>Which request may run and store its answer. The fencing token decides.</summary>
+/// <summary>Verifies that the fencing token determines which request can run and store its response.</summary>
 public abstract class AnswerStoreContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
@@ -66,7 +66,7 @@ public abstract class AnswerStoreContract<TFixture>(TFixture fixture) : Provider
         await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
         await GoneAsync();
 
-        // The record ended while its request ran.
+        // The record expired while its request was running.
         (await Answers.KeepAsync(new(Name, new(5), Request, Answer, TimeSpan.FromMilliseconds(200))).WithPatience()).ShouldBeTrue();
         await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
         await GoneAsync();
@@ -83,7 +83,7 @@ public abstract class AnswerStoreContract<TFixture>(TFixture fixture) : Provider
         ShouldBe(await Answers.FindAsync(Name).WithPatience(), 5, Request, Answer);
     }
 
-    private Task GoneAsync() => Eventually.BecomesTrueAsync(async () => await OtherAnswers.FindAsync(Name) is null, "the record has ended");
+    private Task GoneAsync() => Eventually.BecomesTrueAsync(async () => await OtherAnswers.FindAsync(Name) is null, "the record has expired");
 
     private static void ShouldBe(AnswerRecord? record, long token, byte[] request, byte[]? answer)
     {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Jobs;
 
-/// <summary>Work that runs once for each occurrence.</summary>
+/// <summary>Defines the contract of jobs, which run once for each occurrence.</summary>
 public abstract partial class JobContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
@@ -153,11 +153,11 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
 
     private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static Task Fail(JobRun run, CancellationToken cancellationToken) => throw new IOException("The database is away.");
+    private static Task Fail(JobRun run, CancellationToken cancellationToken) => throw new IOException("The database is unavailable.");
 
     private static Task MustNotRun(JobRun run, CancellationToken cancellationToken) => throw new InvalidOperationException($"The work ran for {run.Occurrence:u}.");
 
-    /// <summary>Starts a run that ignores its token, and goes on until the test ends it.</summary>
+    /// <summary>Starts a run that ignores its cancellation token and continues until the test completes it.</summary>
     private static async Task<(JobRun Run, TaskCompletionSource End, Task<JobOutcome> Call)> StartAsync(IDistributedJob job, DateTimeOffset occurrence)
     {
         var started = new TaskCompletionSource<JobRun>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -33,7 +33,7 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task A_lease_outlives_its_ttl_as_long_as_it_is_held(HeldAs kind)
     {
-        // Long enough for a renewal that a starved machine keeps waiting for seconds.
+        // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
         var ttl = TimeSpan.FromSeconds(5);
         var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithPatience();
 

@@ -3,7 +3,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Kinds;
 
-/// <summary>What the locks of all kinds have in common. The parts: granting and releasing (here), waiting, losing.</summary>
+/// <summary>
+/// Defines the contract that all kinds of locks share. This file covers acquiring and releasing, and the other files cover waiting and loss.
+/// </summary>
 public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

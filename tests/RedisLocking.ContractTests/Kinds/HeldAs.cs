@@ -1,6 +1,6 @@
 namespace RedisLocking.ContractTests.Kinds;
 
-/// <summary>The ways to hold a lock.</summary>
+/// <summary>Specifies how a lock is held.</summary>
 public enum HeldAs
 {
     Mutex,
@@ -11,7 +11,7 @@ public enum HeldAs
 
 public static class HeldAsLocks
 {
-    /// <summary>Held as one kind, asked for as another, and the sentence that says so.</summary>
+    /// <summary>Gets pairs of held and requested kinds, with the expected text of the error message.</summary>
     public static TheoryData<HeldAs, HeldAs, string> Mixed => new()
     {
         { HeldAs.Mutex, HeldAs.Reader, "is held as a mutex and was asked for as a readers-writer lock" },
@@ -23,7 +23,7 @@ public static class HeldAsLocks
         { HeldAs.Permit, HeldAs.Reader, "is held as a semaphore and was asked for as a readers-writer lock" },
     };
 
-    /// <summary>The lock of that kind.</summary>
+    /// <summary>Returns a lock of the specified kind.</summary>
     public static IDistributedLock Lock(this ILockProvider locks, HeldAs kind, LockName name, LeaseOptions? options = null) => kind switch
     {
         HeldAs.Mutex => locks.Mutex(name, options),
@@ -32,7 +32,7 @@ public static class HeldAsLocks
         _ => locks.Semaphore(name, 1, options),
     };
 
-    /// <summary>A lock of the same name that cannot be had while that one is held.</summary>
+    /// <summary>Returns a lock with the same name that conflicts with the specified kind.</summary>
     public static IDistributedLock Rival(this ILockProvider locks, HeldAs kind, LockName name, LeaseOptions? options = null) =>
         locks.Lock(kind == HeldAs.Reader ? HeldAs.Writer : kind, name, options);
 }

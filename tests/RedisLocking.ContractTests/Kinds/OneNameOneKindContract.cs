@@ -3,7 +3,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Kinds;
 
-/// <summary>A name that is held as one kind of lock has no answer for who asks for another: no conflict, for nobody can wait for it.</summary>
+/// <summary>
+/// Verifies that requesting a name that is held as another kind of lock is an error rather than a conflict, because waiting for it isn't possible.
+/// </summary>
 public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MinHolds;
 
-/// <summary>A released lock stays taken until its MinHold has passed since the grant.</summary>
+/// <summary>Verifies that a released lock stays held until its MinHold has elapsed since the acquisition.</summary>
 public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

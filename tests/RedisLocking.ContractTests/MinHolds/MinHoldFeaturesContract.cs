@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MinHolds;
 
-/// <summary>MinHold with the features that a quorum lacks.</summary>
+/// <summary>Tests MinHold with the features that a quorum provider doesn't support.</summary>
 public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinHoldSteps(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
@@ -98,7 +98,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         await PassBriefAsync();
         await using var next = await waiting.WithPatience();
 
-        // The handle has the rest of the time that was left when it was made.
+        // The handle stores the time that remained when it was created.
         TimeSpan.FromMicroseconds(next.FencingToken.Value - detached.FencingToken.Value).ShouldBeGreaterThan(Brief / 2);
     }
 

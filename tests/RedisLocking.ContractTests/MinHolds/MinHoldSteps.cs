@@ -4,29 +4,32 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MinHolds;
 
-/// <summary>What both suites of MinHold use.</summary>
+/// <summary>Provides the helpers that the MinHold contracts share.</summary>
 public abstract class MinHoldSteps(ProviderFixture fixture) : ProviderContract(fixture)
 {
-    /// <summary>Outlasts the test and the TTL.</summary>
+    /// <summary>Options with a MinHold that outlasts the test and the TTL.</summary>
     protected static readonly LeaseOptions AnHour = new() { MinHold = TimeSpan.FromHours(1) };
 
-    /// <summary>Is meant to pass.</summary>
+    /// <summary>Options with a MinHold that is intended to elapse during the test.</summary>
     protected static readonly LeaseOptions Briefly = new() { MinHold = TimeSpan.FromMilliseconds(600) };
 
     protected static TimeSpan Brief => Briefly.MinHold!.Value;
 
-    /// <summary>Tokens follow the clock in microseconds, so they tell how much later a grant was. Redis counts whole milliseconds.</summary>
+    /// <summary>
+    /// Asserts that the next acquisition occurred at least <see cref="Brief"/> later. Tokens follow the clock in microseconds, and Redis counts whole
+    /// milliseconds.
+    /// </summary>
     protected static void ShouldBeBriefAfter(ILockLease next, FencingToken first) =>
         TimeSpan.FromMicroseconds(next.FencingToken.Value - first.Value).ShouldBeGreaterThan(Brief - TimeSpan.FromMilliseconds(5));
 
-    /// <summary>In two steps, so that a grant that comes too soon has an earlier token on a clock that the test moves.</summary>
+    /// <summary>Advances time in two steps, so that on a manual clock, a premature acquisition gets an earlier token.</summary>
     protected async Task PassBriefAsync()
     {
         await Provider.PassAsync(0.9 * Brief);
         await Provider.PassAsync(0.1 * Brief);
     }
 
-    /// <summary>Takes the mutexes "a" and "b" together. The caller has "a" for longer than <see cref="Brief"/> before it gets "b".</summary>
+    /// <summary>Acquires the mutexes "a" and "b" together. The caller holds "a" for longer than <see cref="Brief"/> before it acquires "b".</summary>
     protected async Task<T> TakeBothLateAsync<T>(LeaseOptions ofFirst, Func<IDistributedLock, ValueTask<T>> take)
     {
         var second = await OutsideOfTheFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience());
@@ -42,7 +45,7 @@ public abstract class MinHoldSteps(ProviderFixture fixture) : ProviderContract(f
         (await OtherLocks.Rival(kind, name).TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
-    /// <summary>With a wait, because a quorum may still be releasing on its last server. It is far shorter than an hour.</summary>
+    /// <summary>Asserts that the lock is free. It waits, for far less than an hour, because a quorum might still be releasing on its last server.</summary>
     protected async Task ShouldBeFreeAsync(HeldAs kind, LockName name) =>
         await (await OtherLocks.Rival(kind, name).AcquireAsync(LongWait).WithPatience()).DisposeAsync();
 }

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MultiLocks;
 
-/// <summary>What several locks taken as one promise. The parts: the lease (here), all or none, waiting, what is refused.</summary>
+/// <summary>Defines the contract of AllOf. This file covers the lease, and the other files cover atomicity, waiting, and invalid input.</summary>
 public abstract partial class AllOfContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

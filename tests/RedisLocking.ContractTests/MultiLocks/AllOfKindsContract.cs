@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MultiLocks;
 
-/// <summary>What several locks taken as one promise when they are of different kinds.</summary>
+/// <summary>Defines the contract of AllOf for locks of different kinds.</summary>
 public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -3,13 +3,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MultiLocks;
 
-/// <summary>Whether locks are held, asked as by another server.</summary>
+/// <summary>Checks whether locks are held, from the perspective of another application instance.</summary>
 internal static class FreeLocks
 {
-    // Less than a lease lasts that nobody gave back.
+    // Shorter than the TTL of a lease that was never released.
     private static readonly TimeSpan Wait = LeaseOptions.DefaultTtl / 3;
 
-    /// <summary>They are free, or about to be: what is granted to an ask that was cancelled on its way is given back when the answer is here.</summary>
+    /// <summary>Asserts that the locks are free or about to be. A lock that is granted to a canceled request is released when the reply arrives.</summary>
     public static async Task ShouldBeFreeAsync(this TestedProvider provider, IEnumerable<string> names)
     {
         foreach (var name in names)
@@ -22,5 +22,5 @@ internal static class FreeLocks
             await using var lease = await provider.OtherLocks.Mutex(name).TryAcquireAsync();
             return lease is null;
         },
-        $"'{name}' was taken");
+        $"'{name}' was acquired");
 }

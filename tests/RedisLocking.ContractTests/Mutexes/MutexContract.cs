@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Mutexes;
 
-/// <summary>What mutexes alone promise, beyond the contract of all kinds. The parts: granting and releasing (here), waiting, running under a lock, names, exclusion.</summary>
+/// <summary>
+/// Defines the contract that is specific to mutexes. This file covers acquiring and releasing, and the other files cover waiting, running work under
+/// a lock, names, and exclusion.
+/// </summary>
 public abstract partial class MutexContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>The provider on a Cluster, for the suite whose feature works in another way there.</summary>
+/// <summary>Supplies the Redis provider on a Cluster, for the session contract, whose implementation differs there.</summary>
 public sealed class ClusterFixture : RedisFixture
 {
     protected override VendorProfile Profile => VendorProfile.Cluster;

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>The provider inside one process, on a clock that the tests move.</summary>
+/// <summary>Supplies the in-memory provider with a manual clock.</summary>
 public sealed class InMemoryFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(InMemoryLockProvider);

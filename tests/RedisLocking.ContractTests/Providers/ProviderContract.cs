@@ -1,12 +1,12 @@
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>What every suite has: a provider for each test, and a second one over the same store.</summary>
+/// <summary>Base class for contracts. It gives each test a provider and a second provider over the same store.</summary>
 public abstract class ProviderContract(ProviderFixture fixture, DeadlockOptions? deadlocks = null) : IAsyncLifetime
 {
-    /// <summary>Longer than any test takes.</summary>
+    /// <summary>A wait that is longer than any test.</summary>
     protected static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
-    /// <summary>A wait that is meant to run out.</summary>
+    /// <summary>A wait that is intended to expire.</summary>
     protected static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(300);
 
     protected TestedProvider Provider { get; } = fixture.Create(deadlocks ?? new DeadlockOptions());
@@ -19,7 +19,7 @@ public abstract class ProviderContract(ProviderFixture fixture, DeadlockOptions?
 
     protected ILockAdministration OtherAdministration => Provider.OtherAdministration;
 
-    /// <summary>A provider over another store, which knows nothing of this test's.</summary>
+    /// <summary>Creates a provider over a separate store that shares no locks with this test.</summary>
     protected TestedProvider CreateStranger() => fixture.Create();
 
     public ValueTask InitializeAsync() => Provider.ConnectAsync();

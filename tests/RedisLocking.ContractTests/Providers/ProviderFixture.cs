@@ -3,21 +3,21 @@ using RedisLocking.ContractTests.Kinds;
 namespace RedisLocking.ContractTests.Providers;
 
 /// <summary>
-/// What a contract suite needs to know about a provider. A new provider gets one of these, and one subclass of every suite;
-/// <see cref="EveryProviderRunsEveryContract"/> names the ones that are missing.
+/// Describes a provider to the contracts. A new provider needs a fixture and a subclass of every contract.
+/// <see cref="EveryProviderRunsEveryContract"/> reports any that are missing.
 /// </summary>
 public abstract class ProviderFixture : IAsyncLifetime
 {
-    /// <summary>The provider's class.</summary>
+    /// <summary>Gets the type of the provider.</summary>
     public abstract Type ProviderType { get; }
 
-    /// <summary>Whether the provider has what that suite is about; where not, it says so to who asks for it.</summary>
+    /// <summary>Returns whether the provider supports the feature that the contract covers.</summary>
     public virtual bool Offers(Type contract) => true;
 
-    /// <summary>The kinds of locks that the provider offers.</summary>
+    /// <summary>Gets the kinds of locks that the provider supports.</summary>
     public virtual IReadOnlyList<HeldAs> Kinds => Enum.GetValues<HeldAs>();
 
-    /// <summary>Starts what all tests of a class share.</summary>
+    /// <summary>Starts the resources that all tests in a class share.</summary>
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public virtual ValueTask DisposeAsync()
@@ -26,7 +26,7 @@ public abstract class ProviderFixture : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>A provider for one test, whose locks no other test sees.</summary>
+    /// <summary>Creates a provider for one test, whose locks are isolated from other tests.</summary>
     public TestedProvider Create() => Create(new DeadlockOptions());
 
     /// <inheritdoc cref="Create()"/>

@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>The provider on three independent Redis servers, which offers mutexes alone, and several of them at once.</summary>
+/// <summary>Supplies the quorum provider on three independent Redis servers. It supports only mutexes, individually or with AllOf.</summary>
 public sealed class QuorumFixture : ProviderFixture
 {
     private readonly List<VendorRedis> _servers = [];
@@ -54,7 +54,7 @@ public sealed class QuorumFixture : ProviderFixture
 
         public override ILockProvider OtherLocks => _otherLocks;
 
-        public override ILockAdministration Administration => throw new NotSupportedException("A quorum is not administered.");
+        public override ILockAdministration Administration => throw new NotSupportedException("The quorum provider does not support administration.");
 
         public override ILockAdministration OtherAdministration => Administration;
 
@@ -69,7 +69,7 @@ public sealed class QuorumFixture : ProviderFixture
 
         public override ValueTask DisposeLocksAsync() => _locks.DisposeAsync();
 
-        // Without waiting for leases that a test has left held.
+        // Dispose synchronously, to avoid waiting for leases that a test left held.
         public override ValueTask DisposeAsync()
         {
             _locks.Dispose();

@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>The provider on the servers of <see cref="VendorProfile.Chosen"/>: private ones for each test class, and a key prefix of its own for each test.</summary>
+/// <summary>
+/// Supplies the Redis provider on the servers of <see cref="VendorProfile.Chosen"/>, with dedicated servers for each test class and a separate key
+/// prefix for each test.
+/// </summary>
 public class RedisFixture : ProviderFixture
 {
     private VendorRedis? _server;
@@ -52,21 +55,21 @@ public class RedisFixture : ProviderFixture
             foreach (var locks in new[] { _locks, _otherLocks })
                 await (await locks.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
-            // In a Cluster, a client may be subscribed on two nodes.
+            // In a Cluster, a client can be subscribed on two nodes.
             await Eventually.BecomesTrueAsync(
                 async () => (await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", $"{options.KeyPrefix}:wake:forced")))).Sum(reply => reply.Items[1].Number) >= 2,
-                "both hear of forced releases");
+                "both are subscribed to forced releases");
         }
 
         public override Task PassAsync(TimeSpan time)
         {
-            RunningTest.Needs(TestTier.System, "waits in real time (a contract says so with [TimedFact] or [TimedTheory])");
+            RunningTest.Needs(TestTier.System, "waits in real time (mark the test with [TimedFact] or [TimedTheory])");
             return Task.Delay(time);
         }
 
         public override ValueTask DisposeLocksAsync() => _locks.DisposeAsync();
 
-        // Without waiting for leases that a test has left held.
+        // Dispose synchronously, to avoid waiting for leases that a test left held.
         public override ValueTask DisposeAsync()
         {
             _locks.Dispose();

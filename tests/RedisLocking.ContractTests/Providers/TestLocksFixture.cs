@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>The provider for users' tests while nothing goes wrong, on a clock that the tests move.</summary>
+/// <summary>Supplies <see cref="TestLocks"/> with a manual clock and no injected faults.</summary>
 public sealed class TestLocksFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(TestLocks);

@@ -2,7 +2,7 @@ using RedisLocking.SetUp.Tests.Pipelines;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>The provider in memory, behind the wrapper of the manual.</summary>
+/// <summary>Supplies the in-memory provider behind the wrapper that the documentation shows.</summary>
 public sealed class WrappedFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(InMemoryLockProvider);

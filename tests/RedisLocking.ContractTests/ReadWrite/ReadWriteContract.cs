@@ -3,7 +3,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.ReadWrite;
 
-/// <summary>What readers and writers promise each other, whatever holds the lock. The parts: who holds together (here), the queue, exclusion.</summary>
+/// <summary>
+/// Defines the contract of read and write locks. This file covers which holders can coexist, and the other files cover the queue and exclusion.
+/// </summary>
 public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

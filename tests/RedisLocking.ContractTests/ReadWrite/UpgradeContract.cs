@@ -4,7 +4,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.ReadWrite;
 
 /// <summary>
-/// A reader that becomes the writer and a writer that becomes a reader. The parts: the exchange (here), waiting for it, downgrades, refusals, RunAsync.
+/// Defines the contract of upgrades and downgrades. This file covers the upgrade itself, and the other files cover waiting, downgrades, invalid use,
+/// and RunAsync.
 /// </summary>
 public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
@@ -85,7 +86,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
                 await Task.Yield();
                 await using var writer = await reader.TryUpgradeAsync(LongWait);
                 if (writer is null)
-                    continue; // Another reader became the writer: what was read has to be read again.
+                    continue; // Another reader upgraded first, so the value must be read again.
 
                 counter.ShouldBe(seen);
                 counter = seen + 1;

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Semaphores;
 
-/// <summary>What a semaphore promises, whatever holds it. The parts: granting and waiting (here), its size.</summary>
+/// <summary>Defines the contract of semaphores. This file covers acquiring and waiting, and the other file covers the size.</summary>
 public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -13,7 +13,7 @@ public abstract partial class SessionContract<TFixture>
 
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();
 
-        await Eventually.BecomesTrueAsync(() => told.IsCancellationRequested, "the holder is told");
+        await Eventually.BecomesTrueAsync(() => told.IsCancellationRequested, "the holder is notified");
         foreach (var lease in leases)
         {
             lease.Lost.IsCancellationRequested.ShouldBeTrue();
@@ -130,7 +130,7 @@ public abstract partial class SessionContract<TFixture>
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
         await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
-        await Eventually.BecomesTrueAsync(() => session.Lost.IsCancellationRequested && lease.Lost.IsCancellationRequested, "who holds it is told");
+        await Eventually.BecomesTrueAsync(() => session.Lost.IsCancellationRequested && lease.Lost.IsCancellationRequested, "the holder is notified");
         Should.Throw<ObjectDisposedException>(() => session.Mutex("order:43"));
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();
         await disposing.WithPatience();

@@ -3,11 +3,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Sessions;
 
-/// <summary>What a session promises. The parts: holding (here), closing, refusals.</summary>
+/// <summary>
+/// Defines the contract of sessions. This file covers holding locks, and the other files cover closing, invalid use, multiple locks, and elections.
+/// </summary>
 public abstract partial class SessionContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
-    /// <summary>Outlasts every test.</summary>
+    /// <summary>A TTL that doesn't expire during any test.</summary>
     private static readonly TimeSpan LongTtl = TimeSpan.FromMinutes(10);
 
     [Fact]
@@ -95,7 +97,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), LongTtl);
         (await OtherAdministration.ForceReleaseAsync("order:42").WithPatience()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(taken.FencingToken);
 
-        await Eventually.BecomesTrueAsync(() => taken.Lost.IsCancellationRequested, "the holder is told");
+        await Eventually.BecomesTrueAsync(() => taken.Lost.IsCancellationRequested, "the holder is notified");
         kept.ThrowIfLost();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
         (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldNotBeNull();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.DetachedLeases;
 
-/// <summary>What can be seen of detached leases only where the clock stands still.</summary>
+/// <summary>Tests the timing of detached leases that can be observed only with a manual clock.</summary>
 [Tier.Unit]
 public sealed class DetachedLeaseTests : IAsyncDisposable
 {

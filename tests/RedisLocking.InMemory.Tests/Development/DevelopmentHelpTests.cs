@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Development;
 
-/// <summary>What a developer is told about mistakes with locks.</summary>
+/// <summary>Tests the diagnostics that help a developer find incorrect use of locks.</summary>
 [Tier.Unit]
 public sealed class DevelopmentHelpTests : IDisposable
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Development;
 
-/// <summary>When the help is on.</summary>
+/// <summary>Verifies when development help is enabled.</summary>
 [Tier.Unit]
 public sealed class DevelopmentHostTests
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Development;
 
-/// <summary>What the rules of <see cref="DeadlockOptions"/> log and throw.</summary>
+/// <summary>Tests the warnings and exceptions of the rules in <see cref="DeadlockOptions"/>.</summary>
 [Tier.Unit]
 public sealed class FlowRuleTests : IDisposable
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Leases;
 
-/// <summary>A starved process fires its timers late. What a lease answers follows the clock all the same.</summary>
+/// <summary>Verifies that a lease's state follows the clock even if an overloaded process fires its timers late.</summary>
 [Tier.Unit]
 public sealed class LateTimerTests : IDisposable
 {

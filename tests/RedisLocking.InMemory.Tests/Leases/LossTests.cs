@@ -1,6 +1,6 @@
 namespace RedisLocking.InMemory.Tests.Leases;
 
-/// <summary>Holders are told of their losses whatever the callbacks of others do.</summary>
+/// <summary>Verifies that holders are notified of a loss regardless of what other holders' callbacks do.</summary>
 [Tier.Unit]
 public sealed class LossTests : IDisposable
 {

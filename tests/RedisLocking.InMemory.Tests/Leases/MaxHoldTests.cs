@@ -42,7 +42,7 @@ public sealed class MaxHoldTests : IDisposable
 
         _time.Advance(2 * MaxHold);
 
-        // The second hold began where the first one ended, in the middle of the step.
+        // The second hold time started when the first one ended, in the middle of the step.
         Should.Throw<LockLostException>(lease.ThrowIfLost);
         Should.Throw<LockLostException>((await next.WithPatience()).ThrowIfLost);
         (await afterNext.WithPatience()).ThrowIfLost();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.MultiLocks;
 
-/// <summary>The clock of a wait for several locks: one wait, for all of them together.</summary>
+/// <summary>Verifies that a single timeout covers the wait for all locks of an AllOf call.</summary>
 [Tier.Unit]
 public sealed class JointWaitTests : IDisposable
 {

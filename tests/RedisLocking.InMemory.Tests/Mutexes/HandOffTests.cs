@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Mutexes;
 
-/// <summary>What the contract leaves to a provider: that a release hands the lock over in the same moment, to the one who waits longest.</summary>
+/// <summary>Verifies behavior beyond the contract: a release immediately hands off the lock to the caller that has waited longest.</summary>
 [Tier.Unit]
 public sealed class HandOffTests : IDisposable
 {

@@ -3,7 +3,10 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>Hears of each call of a worker and its result, and has the promises checked: those about a result then, and the others after each step.</summary>
+/// <summary>
+/// Receives each worker's calls and results, and runs the promise checks. A result is checked when it arrives, and the other promises after each
+/// step.
+/// </summary>
 internal sealed class Referee(Run run)
 {
     private readonly Holders _holders = new(run);
@@ -18,14 +21,14 @@ internal sealed class Referee(Run run)
 
     public Releases Releases { get; } = new(run);
 
-    /// <summary>All calls so far, in their order.</summary>
+    /// <summary>Gets all attempts so far, in order.</summary>
     public List<Attempt> Attempts { get; } = [];
 
     public List<Attempt> OpenAttempts { get; } = [];
 
     public List<Tenure> Tenures { get; } = [];
 
-    /// <summary>Those whose worker has not begun its release.</summary>
+    /// <summary>Gets the tenures whose worker hasn't started its release.</summary>
     public List<Tenure> OpenTenures { get; } = [];
 
     public void Check()

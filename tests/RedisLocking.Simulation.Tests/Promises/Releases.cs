@@ -19,7 +19,7 @@ internal sealed class Releases(Run run)
             return;
         }
 
-        // Of two exclusive holders, the one with the smaller token has lost the lock, even if its grant arrived later.
+        // Of two exclusive holders, the one with the smaller token has lost the lock, even if it received its lease later.
         var newest = holders[^1];
         foreach (var other in holders.SkipLast(1))
         {
@@ -47,13 +47,13 @@ internal sealed class Releases(Run run)
     private bool WasReleasedWithinBudgetOfLoss(Tenure tenure, RedisLease part) =>
         run.History.ForgottenAt(part.Hold) is { } lostAt && tenure.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
 
-    // Only the message of the second handoff notifies the holder of it.
+    // The holder is notified of a second handoff only by that handoff's message.
     private bool MayBeGrantedAgainUnaware(Tenure tenure, RedisLease part) =>
         run.History.WasQueuedAgain(part.Hold.Id) && !tenure.Process.Messages.Exists(message =>
             message.ArrivedAt < tenure.ReleasedAt && message.Text.Split(' ') is ["v1", var token, _, var id, _]
             && id == part.Hold.Id && long.Parse(token) > part.Hold.Tokens.First);
 
-    /// <summary>Leases that were open at the same time, of which only <paramref name="maxSuccesses"/> may be released with the result true.</summary>
+    /// <summary>Represents overlapping leases, of which at most <paramref name="maxSuccesses"/> are allowed to return true from their release.</summary>
     private sealed class Overlap(List<(Tenure Tenure, RedisLease Part)> holders, int maxSuccesses)
     {
         public List<(Tenure Tenure, RedisLease Part)> Holders => holders;

@@ -3,7 +3,7 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>The time from a worker's grant to its release.</summary>
+/// <summary>Represents the period from a worker's acquisition of a lock to its release.</summary>
 internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, TimeSpan began)
 {
     public Attempt Attempt => attempt;
@@ -18,16 +18,16 @@ internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, Time
 
     public bool Reads => reads;
 
-    /// <summary>Whether it has begun to downgrade. It must not write from then on.</summary>
+    /// <summary>Gets or sets a value indicating whether the holder has started to downgrade, after which it must not write.</summary>
     public bool IsDowngrading { get; set; }
 
-    /// <summary>When the worker called the release, or got the lease that replaced this one.</summary>
+    /// <summary>Gets or sets the time when the worker called the release or received the lease that replaced this one.</summary>
     public TimeSpan? ReleasedAt { get; set; }
 
-    /// <summary>The running time of its process at <see cref="ReleasedAt"/>.</summary>
+    /// <summary>Gets or sets the running time of the process at <see cref="ReleasedAt"/>.</summary>
     public TimeSpan ReleasedAfter { get; set; }
 
-    /// <summary>When that call returned.</summary>
+    /// <summary>Gets or sets the time when the release or replacement completed.</summary>
     public TimeSpan? EndedAt { get; set; }
 
     public bool Shares(RedisLease part) => part.Name == Request.Main && (reads || IsDowngrading);

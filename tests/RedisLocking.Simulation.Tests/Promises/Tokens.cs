@@ -4,10 +4,10 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>Tokens only rise, and the counter stays near the clock, which has to replace it after a loss.</summary>
+/// <summary>Checks that fencing tokens only increase, and that the counter stays close to the clock, which replaces it after data loss.</summary>
 internal sealed class Tokens(Run run)
 {
-    // In microseconds: that of Scripting/token.lua, and one for each lock of a call.
+    // In microseconds: the lead that Scripting/token.lua allows, plus one for each lock in a call.
     private const long LongestLead = 2500 + 64;
 
     private readonly HashSet<(string Name, long Token)> _given = [];
@@ -15,7 +15,7 @@ internal sealed class Tokens(Run run)
     private readonly bool _isNearClock = !run.Scenario.IsQuorum && Lead(run.Servers[0]) < 0;
     private int _version;
 
-    /// <summary>The greatest token that a worker has got.</summary>
+    /// <summary>Returns the greatest token that any worker has received for the lock.</summary>
     public long LastOf(string name) => _last.GetValueOrDefault(name).OfAll;
 
     public void Check()
@@ -36,7 +36,7 @@ internal sealed class Tokens(Run run)
             if (!_given.Add((name, token)))
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");
 
-            // Grants to readers or of a semaphore that overlap have no order.
+            // Overlapping acquisitions by readers or of a semaphore have no defined order.
             var least = name == Request.Main && run.Scenario.Permits > 1 ? before : shares ? Math.Max(before, ofWriters) : ofAll;
             if (token < least && !MayBeUnawareOfLoss(part.Hold) && !part.Hold.IsOver)
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {least}");
@@ -44,7 +44,7 @@ internal sealed class Tokens(Run run)
         }
     }
 
-    // Redis can lose a lock while its grant is in flight. After a loss, the lock can also pass to another lease, but only within the budget.
+    // Redis can lose a lock while the reply that grants it is in flight. After a loss, the lock can also pass to another lease, but only within the budget.
     private bool MayBeUnawareOfLoss(Hold hold)
     {
         if (run.History.ForgottenAt(hold) is not { } lostAt)

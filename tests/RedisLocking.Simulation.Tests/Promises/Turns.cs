@@ -3,7 +3,7 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>A lock passes within a process only shortly after Redis confirmed it, and only for one turn if another process waits.</summary>
+/// <summary>Checks that a lock passes within a process only shortly after Redis confirmed it, and only for one turn if another process is waiting.</summary>
 internal sealed class Turns(Run run)
 {
     private readonly Dictionary<Hold, (Tenure First, Tenure Last)> _holds = [];
@@ -12,7 +12,7 @@ internal sealed class Turns(Run run)
 
     public void OnGranted(Tenure granted)
     {
-        // A part of AllOf may have been granted long before, and an exchange goes on with a lease that was there.
+        // A part of AllOf might have been acquired long before, and an upgrade or downgrade continues an existing lease.
         if (Scenario.HasAllOf || Scenario.HasExchanges || granted.Parts is not [var lease])
             return;
         if (!_holds.TryGetValue(lease.Hold, out var earlier))
@@ -42,7 +42,7 @@ internal sealed class Turns(Run run)
         return !ranAfterLoss;
     }
 
-    // The turn begins with the grant, and again with each answer that Redis gave before the other process came. A quorum has no queue.
+    // A turn starts with the acquisition, and restarts with each reply that Redis sent before the other process arrived. A quorum has no queue.
     private TimeSpan? TurnBegan(Tenure first, RedisLease lease) =>
         !Scenario.IsQuorum && !Scenario.LosesData && run.History.OthersWaitSince(lease.Hold.Keys.Lock, first.Process) is { } since
             ? first.Process.CompletedCalls.Where(call => call.RanAt <= since).Select(call => call.ArrivedAt).Append(first.Began).Max()

@@ -3,10 +3,12 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>Every wait ends in time, also that for a release and for a closing provider. Neighbors in a process are served in their order.</summary>
+/// <summary>
+/// Checks that every wait completes in time, including releases and provider shutdown, and that adjacent waiters in a process are served in order.
+/// </summary>
 internal sealed class Waits(Run run)
 {
-    // The timing wheel is up to 6 ms late, and a call has 20 ms of grace, for each call of a chain.
+    // Each call in a chain can be late by up to 6 ms for the timing wheel, plus a grace period of 20 ms.
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(30);
 
     private readonly List<Tenure> _releasing = [];
@@ -23,7 +25,7 @@ internal sealed class Waits(Run run)
                 Check(attempt);
         }
 
-        // Callers that are served in one step go on in any order.
+        // Callers that are served in the same step can continue in any order.
         foreach (var (earlier, later) in _overtaken)
         {
             if (earlier.EndedAt is null)
@@ -32,7 +34,7 @@ internal sealed class Waits(Run run)
 
         _overtaken.Clear();
 
-        // A release that passes the lock on may need an extension first.
+        // A release that passes the lock might need an extension first.
         _releasing.RemoveAll(static tenure => tenure.EndedAt is not null || tenure.Process.HasEnded);
         foreach (var tenure in _releasing)
         {
@@ -40,18 +42,18 @@ internal sealed class Waits(Run run)
                 throw new BrokenPromiseException($"every wait ends: the release of {tenure.Attempt.Worker.Name} has no result");
         }
 
-        // The releases, a second for the sweeps, and the subscriptions.
+        // Allow time for the releases, one second for the sweeps, and time to unsubscribe.
         if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + (2 * _call) + TimeSpan.FromSeconds(1))
             throw new BrokenPromiseException($"every wait ends: {closing.Name} still closes its provider");
     }
 
-    // Only neighbors that ask for the same are compared, because the calls of others may overtake each other.
+    // Compare only adjacent waiters with the same request, because the calls of other waiters can be reordered.
     public void OnGranted(Attempt granted)
     {
         if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || MayAwaitCleanUp(granted))
             return;
         if (granted.Request.Reads && run.Scenario.HasAllOf)
-            return; // A part of AllOf may stand between two readers, and each of them then has its own call.
+            return; // A part of AllOf can be queued between two readers, and each reader then makes a separate call.
         var attempts = run.Referee.Attempts;
         for (var index = attempts.LastIndexOf(granted) - 1; index >= 0; index--)
         {
@@ -65,21 +67,21 @@ internal sealed class Waits(Run run)
         }
     }
 
-    // If such a caller is refused, it waits for the calls that its process has left behind, and then asks once more without a wait.
+    // If such a caller gets a conflict, it waits for its process's pending cleanup calls and then tries once more without a wait.
     private bool MayAwaitCleanUp(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
 
     private void Check(Attempt attempt)
     {
         var (request, name) = (attempt.Request, attempt.Worker.Name);
 
-        // AllOf and upgrades first wait for a call, or give back what they have got.
+        // AllOf and upgrades first wait for a pending call, or release what they have acquired.
         var isSimple = request is { Names.Length: 1, Upgraded: null };
         var mayAwaitCleanUp = MayAwaitCleanUp(attempt);
         if (isSimple && (attempt.Cancellation.IsCancellationRequested || (attempt.Process.ClosingSince is not null && !mayAwaitCleanUp)))
             throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
 
-        // A wait that ends during a call gets its result. The longest chain is an extension, a release and an attempt. During an outage, a caller
-        // without a wait gets the result of the next ask.
+        // A wait that expires during a call gets that call's result. The longest chain is an extension, a release, and an attempt. During an outage,
+        // a caller without a wait gets the result of the next poll.
         var grace = ((isSimple && !mayAwaitCleanUp ? 3 : 7) * _call) + WaitTimes.AskEvery;
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
             throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");

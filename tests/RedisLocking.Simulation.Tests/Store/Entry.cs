@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 
 namespace RedisLocking.Simulation.Tests.Store;
 
-/// <summary>The value of a key: a string, a sorted set or a hash. It never changes, so a copy of the keys is a snapshot.</summary>
-/// <param name="Text">Null for a sorted set or a hash.</param>
-/// <param name="Members">In the order of their scores.</param>
+/// <summary>Represents the value of a key: a string, a sorted set, or a hash. It's immutable, so a copy of the keys is a snapshot.</summary>
+/// <param name="Text">The string value, or null for a sorted set or a hash.</param>
+/// <param name="Members">The members of a sorted set, ordered by score.</param>
 /// <param name="Ends">The last millisecond in which the key exists.</param>
 internal sealed record Entry(string? Text, Member[] Members, long Ends)
 {
@@ -12,7 +12,7 @@ internal sealed record Entry(string? Text, Member[] Members, long Ends)
 
     public ImmutableDictionary<string, string> Fields { get; init; } = [];
 
-    /// <summary>The lease ids in the value of a lock or of its queue, each with the first millisecond in which it no longer counts.</summary>
+    /// <summary>Gets the lease IDs in the value of a lock or its queue, each with the millisecond at which it expires.</summary>
     public IEnumerable<(string Id, long Ends)> Holders => Text is not null
         ? [(Text.TrimEnd('+'), Ends)]
         : Members.Where(member => double.IsFinite(member.Score)).Select(member => (member.Name, Math.Min((long)member.Score, Ends)));
@@ -23,8 +23,8 @@ internal readonly record struct Member(string Name, double Score) : IComparable<
     public int CompareTo(Member other) => Score != other.Score ? Score.CompareTo(other.Score) : string.CompareOrdinal(Name, other.Name);
 }
 
-/// <summary>A reply such as <c>OK</c>.</summary>
+/// <summary>Represents a status reply, such as <c>OK</c>.</summary>
 internal sealed record Status(string Text);
 
-/// <summary>An error as a reply.</summary>
+/// <summary>Represents an error reply.</summary>
 internal sealed record Refusal(string Text);

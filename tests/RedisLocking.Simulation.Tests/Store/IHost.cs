@@ -1,18 +1,19 @@
 namespace RedisLocking.Simulation.Tests.Store;
 
-/// <summary>What a <see cref="Keyspace"/> needs from the server around it.</summary>
+/// <summary>Defines the services that a <see cref="Keyspace"/> needs from its server.</summary>
 internal interface IHost
 {
     long Microseconds { get; }
 
-    /// <summary>The fields of <c>INFO</c> that scripts read.</summary>
+    /// <summary>Gets the fields of <c>INFO</c> that scripts read.</summary>
     string Info { get; }
 
     bool IsSubscribed(string channel);
 
     void Publish(string channel, string message);
 
+    /// <summary>Called when the value of a key changes.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="entry">Null if it was deleted.</param>
+    /// <param name="entry">The new value, or null if the key was deleted.</param>
     void OnChanged(string key, Entry? entry);
 }

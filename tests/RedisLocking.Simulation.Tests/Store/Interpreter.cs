@@ -5,10 +5,10 @@ using KeraLua;
 
 namespace RedisLocking.Simulation.Tests.Store;
 
-/// <summary>Runs the real scripts on a <see cref="Keyspace"/>. It compiles each text once, so one instance serves many runs.</summary>
+/// <summary>Runs the real Lua scripts on a <see cref="Keyspace"/>. Each script is compiled once, so one instance can serve many runs.</summary>
 internal sealed class Interpreter : IDisposable
 {
-    // Redis has Lua 5.1 with some libraries, and this is 5.4. The digest only has to tell the holders of a run apart.
+    // Redis embeds Lua 5.1 with additional libraries, whereas this is Lua 5.4. The digest only needs to distinguish the holders of one run.
     private const string Prelude = """
         local command, type = command, type
         unpack, struct, bit = table.unpack, { pack = string.pack }, { bxor = function(one, other) return one ~ other end }
@@ -29,7 +29,7 @@ internal sealed class Interpreter : IDisposable
     private readonly Lua _lua = new() { Encoding = Encoding.Latin1 };
     private readonly ConditionalWeakTable<string, StrongBox<int>> _compiled = [];
 
-    // A field, so that the delegate lives as long as Lua may call it.
+    // Stored in a field, so that the delegate stays alive for as long as Lua can call it.
     private readonly LuaFunction _command;
     private Keyspace _keys = null!;
 
@@ -40,7 +40,7 @@ internal sealed class Interpreter : IDisposable
         _lua.DoString(Prelude);
     }
 
-    /// <summary>Returns a reply as <see cref="Keyspace"/> does.</summary>
+    /// <summary>Runs a script and returns its reply in the format that <see cref="Keyspace"/> uses.</summary>
     public object? Run(Keyspace keyspace, string script, string[] keys, string[] arguments)
     {
         _keys = keyspace;
@@ -52,7 +52,9 @@ internal sealed class Interpreter : IDisposable
         _lua.RawGetInteger(LuaRegistry.Index, _compiled.GetValue(script, Compile).Value);
         var hasFailed = _lua.PCall(0, 1, 0) != LuaStatus.OK;
         var reply = Pop();
-        return hasFailed && reply is string mistake ? throw new InvalidOperationException($"A script has a mistake: {mistake}") : reply;
+        if (hasFailed && reply is string error)
+            throw new InvalidOperationException($"A script failed with a Lua error: {error}");
+        return reply;
     }
 
     public void Dispose() => _lua.Dispose();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Simulation.Tests.Store;
 
-/// <summary>The commands for sorted sets.</summary>
+/// <summary>Implements the sorted set commands.</summary>
 internal sealed partial class Keyspace
 {
     private static double Score(string word) => word switch
@@ -43,7 +43,7 @@ internal sealed partial class Keyspace
             "ZREM" => Keep(Array.FindAll(members, member => member.Name != words[1])),
             "ZREMRANGEBYSCORE" => Keep(Array.FindAll(members, member => member.Score < Score(words[1]) || member.Score > Score(words[2]))),
             "ZPOPMIN" => Pop(),
-            _ => throw new NotSupportedException($"The simulated Redis does not know {command}."),
+            _ => throw new NotSupportedException($"The simulated Redis does not support {command}."),
         };
 
         long Add()

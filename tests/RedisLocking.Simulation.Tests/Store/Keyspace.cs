@@ -3,8 +3,8 @@ using System.Globalization;
 namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>
-/// The keys of a server, and the commands that the scripts of locks call. A reply is null, a <see cref="long"/>, a string, an array of
-/// replies, a <see cref="Status"/> or a <see cref="Refusal"/>. <see cref="StoreTests"/> holds it against Redis.
+/// Simulates the keys of a server and the commands that the lock scripts call. A reply is null, a <see cref="long"/>, a string, an array of replies,
+/// a <see cref="Status"/>, or a <see cref="Refusal"/>. <see cref="StoreTests"/> compares this class with Redis.
 /// </summary>
 internal sealed partial class Keyspace(IHost host)
 {
@@ -16,10 +16,12 @@ internal sealed partial class Keyspace(IHost host)
     private Dictionary<string, Entry> _keys = [];
     private bool _hasWritten;
 
-    /// <summary>Whether <c>maxmemory</c> is reached. A script may then add data only after it has written.</summary>
+    /// <summary>Gets or sets a value indicating whether <c>maxmemory</c> is reached. A script can then add data only after its first write.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Whether all writes are refused, as with too few replicas for <c>min-replicas-to-write</c>.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether all writes are rejected, as when there are too few replicas for <c>min-replicas-to-write</c>.
+    /// </summary>
     public bool LacksReplicas { get; set; }
 
     public long Now => host.Microseconds / 1000;
@@ -47,7 +49,7 @@ internal sealed partial class Keyspace(IHost host)
             host.OnChanged(key, snapshot.GetValueOrDefault(key));
     }
 
-    /// <summary>Call it before each script, and before each command outside of one.</summary>
+    /// <summary>Resets the per-call state. Call this method before each script, and before each command outside a script.</summary>
     public void BeginCall() => _hasWritten = false;
 
     public object? Run(string command, string[] words)
@@ -80,7 +82,7 @@ internal sealed partial class Keyspace(IHost host)
         "INFO" => host.Info,
         "PUBSUB" => new object[] { words[1], host.IsSubscribed(words[1]) ? 1L : 0L },
         "PUBLISH" => Publish(words[0], words[1]),
-        _ => throw new NotSupportedException($"The simulated Redis does not know {command}."),
+        _ => throw new NotSupportedException($"The simulated Redis does not support {command}."),
     };
 
     private object? Write(string command, string[] words) => (command, this[words[0]]) switch
@@ -93,7 +95,7 @@ internal sealed partial class Keyspace(IHost host)
         ("HMSET", var entry) => Put(words[0], WithFields(entry ?? new Entry(null, [], Entry.Never), words[1..]), Ok),
         ("PEXPIRE", null) => 0L,
         ("PEXPIRE", var entry) => Put(words[0], Whole(words[1]) > 0 ? entry with { Ends = Now + Whole(words[1]) } : null, 1L),
-        _ => throw new NotSupportedException($"The simulated Redis does not know {command} {string.Join(' ', words)}."),
+        _ => throw new NotSupportedException($"The simulated Redis does not support {command} {string.Join(' ', words)}."),
     };
 
     private object Put(string key, Entry? entry, object reply)

@@ -7,12 +7,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>
-/// One lock in a real or a simulated Redis, through the real scripts. All times are whole units of many minutes, and time passes by
-/// shortening the TTLs. The time that the test itself takes therefore vanishes in the rounding.
+/// Runs the real scripts for one lock on a real or simulated Redis server. All times are multiples of a unit of many minutes, and time is advanced by
+/// shortening TTLs, so rounding hides the time that the test itself takes.
 /// </summary>
 internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisResult>> evaluate, LockScripts scripts, string prefix)
 {
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The unit of time, in milliseconds.</summary>
     public const long Unit = 1_000_000;
 
     private const long Claim = 2 * Unit;
@@ -24,10 +24,10 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     public string Channels { get; } = prefix + ":wake:";
 
-    /// <summary>Sets the counter far ahead of the clock, so that each token is the last one plus one.</summary>
+    /// <summary>Sets the counter far ahead of the clock, so that tokens are consecutive.</summary>
     public Task BeginAsync() => CommandAsync("SET", _counter, 8_000_000_000_000_000);
 
-    /// <summary>Makes a call, and returns its answer with rounded times.</summary>
+    /// <summary>Makes a call and returns its reply with rounded times.</summary>
     public async Task<object?> CallAsync(string call, string id, long ttl, bool either) => call switch
     {
         "acquire" when scripts.AcquireArguments == 2 => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
@@ -44,7 +44,7 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
         _ => await PassAsync(ttl),
     };
 
-    /// <summary>The holders, with the units that their leases have left.</summary>
+    /// <summary>Returns the holders and the remaining time of their leases, in units.</summary>
     public async Task<List<(string Id, long Left)>> HoldersAsync()
     {
         if (await TextAsync() is { } holder)
@@ -54,7 +54,7 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
         return [.. (await MembersAsync()).Where(member => member.Ends > now).Select(member => (member.Id, Units(member.Ends - now))).Order()];
     }
 
-    /// <summary>The places of the queue, each followed by its score.</summary>
+    /// <summary>Returns the queue entries, each followed by its score.</summary>
     public async Task<string[]> PlacesAsync() => (string[])(await CommandAsync("ZRANGE", _queue, 0, -1, "WITHSCORES"))!;
 
     public async Task<long> LastTokenAsync() => (long)await CommandAsync("GET", _counter);

@@ -7,7 +7,9 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Simulation.Tests.Store;
 
-/// <summary>The simulated Redis and a real one run the same random calls of the scripts. Their answers, messages and keys must agree after each.</summary>
+/// <summary>
+/// Runs the same random script calls on the simulated Redis and a real server, and compares their replies, messages, and keys after each call.
+/// </summary>
 [Tier.System]
 public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
@@ -58,7 +60,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             NewId();
         }
 
-        // Time passes here too, because a holder's place in the set depends on the millisecond of its grant.
+        // Time must also advance here, because a holder's position in the set depends on the millisecond of its acquisition.
         public long Microseconds => (1_000_000_000L + _trace.Count) * 1000;
 
         public string Info => "";
@@ -98,7 +100,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             (await _simulated.LastTokenAsync()).ShouldBe(await _real.LastTokenAsync(), trace);
         }
 
-        /// <summary>The messages of Redis since the last call. The answer to a ping follows the last of them.</summary>
+        /// <summary>Returns the messages that Redis has published since the last call. The reply to PING marks their end.</summary>
         private async Task<List<string>> MessagesAsync()
         {
             List<string> messages = [];
@@ -113,7 +115,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             return _ids[^1];
         }
 
-        // Mostly a holder or a waiter, because a call for another id changes nothing.
+        // Usually returns a holder or a waiter, because a call for any other ID changes nothing.
         private async Task<string> KnownIdAsync()
         {
             var (holders, places) = (await _simulated.HoldersAsync(), await _simulated.PlacesAsync());

@@ -9,7 +9,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>The few members of StackExchange.Redis that a provider calls, on a simulated <see cref="Connection"/>.</summary>
+/// <summary>Implements the few StackExchange.Redis members that a provider calls, on top of a simulated <see cref="Connection"/>.</summary>
 internal sealed class Client
 {
     private static readonly EndPoint Address = new IPEndPoint(IPAddress.Loopback, 0);
@@ -69,7 +69,7 @@ internal sealed class Client
         ("get_IsConnected", _) => true,
         ("get_Database", _) => 0,
         ("get_Configuration" or "add_ConnectionFailed" or "remove_ConnectionFailed" or "add_ConfigurationChanged" or "remove_ConfigurationChanged", _) => null,
-        _ => throw new NotSupportedException($"The simulated client does not know {member}."),
+        _ => throw new NotSupportedException($"The simulated client does not support {member}."),
     };
 
     private static Task Done(Action action)
@@ -78,7 +78,7 @@ internal sealed class Client
         return Task.CompletedTask;
     }
 
-    // Questions about the server are answered at once, because they have no part in the protocol.
+    // Probes of the server's capabilities complete immediately, because they aren't part of the protocol.
     private Task<RedisResult> ExecuteAsync(string command, string[] words)
     {
         if (command == "COMMAND")

@@ -5,10 +5,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>The way between one process and one server, with its faults.</summary>
+/// <summary>Simulates the network path between one process and one server, including its faults.</summary>
 internal sealed class Connection(Run run, Process process, Server server)
 {
-    /// <summary>The longest way of a late packet.</summary>
+    /// <summary>The maximum delay of a late packet.</summary>
     public static readonly TimeSpan Latest = TimeSpan.FromSeconds(8);
 
     private readonly Dictionary<string, Action<string>> _subscribers = [];
@@ -18,7 +18,7 @@ internal sealed class Connection(Run run, Process process, Server server)
     private TimeSpan _lastToServer;
     private TimeSpan _lastToProcess;
 
-    /// <summary>Called in the process when the connection broke and is back.</summary>
+    /// <summary>Gets or sets the action that runs in the process when a broken connection is restored.</summary>
     public Action? OnReconnected { get; set; }
 
     private Scenario Scenario => run.Scenario;
@@ -40,7 +40,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         if (!IsSubscribed(channel))
             return;
 
-        // Messages have their own connection. A late one does most harm if it crosses the release of its grant.
+        // Messages use a separate connection. A late message is most harmful if it crosses the release of the lock that it hands off.
         if (Scenario.Has(Fault.LateMessage) && !Scenario.IsHealed && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
         else if (Way(keepsOrder: false, ref _lastToProcess) is { } way)
@@ -62,7 +62,7 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     public void Reconnect() => process.After(server.Downtime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
 
-    /// <summary>Sends a call. Its task never completes if the call or its answer is lost.</summary>
+    /// <summary>Sends a call. The returned task never completes if the call or its reply is lost.</summary>
     public Task<RedisResult> SendAsync(Call call)
     {
         var answer = new TaskCompletionSource<RedisResult>();
@@ -84,7 +84,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
             process.After(TimeSpan.Zero, () => process.Pause(LateWay()));
 
-        // A call for tokens is often under way while a hold has no lease.
+        // A token request is often in flight while a lock entry has no lease.
         if (call.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
             process.After(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
         if (call.Script?.Operation == "release" && _heldMessages is { } held)
@@ -114,13 +114,13 @@ internal sealed class Connection(Run run, Process process, Server server)
             }
             else if (!answer.Task.IsCompleted)
             {
-                run.Trace?.Invoke($"{process.Name} gets the answer of {server.Name} to {call}");
+                run.Trace?.Invoke($"{process.Name} gets the reply of {server.Name} to {call}");
                 process.CompletedCalls.Add(new CompletedCall(call, sentAt, ranAt, run.Now));
                 answer.SetResult(Client.ToResult(reply));
             }
         }
 
-        // When the client is closed, it fails its calls with the exceptions of its sockets.
+        // When the client is closed, it fails its calls with socket exceptions.
         void Cut()
         {
             const string Why = "the connection broke";
@@ -165,7 +165,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             action();
     }
 
-    /// <summary>How long a packet takes. Null if it is lost.</summary>
+    /// <summary>Returns the transit time of a packet, or null if the packet is lost.</summary>
     private TimeSpan? Way(bool keepsOrder, ref TimeSpan lastArrival)
     {
         if ((run.Now < _outageUntil && !Scenario.IsHealed) || Scenario.Happens(Fault.Lost))

@@ -2,28 +2,28 @@ namespace RedisLocking.Simulation.Tests.World;
 
 internal enum Fault
 {
-    /// <summary>A call fails at once, and is not sent.</summary>
+    /// <summary>A call fails immediately without being sent.</summary>
     Refused,
 
-    /// <summary>A call, an answer or a message never arrives.</summary>
+    /// <summary>A call, reply, or message never arrives.</summary>
     Lost,
 
-    /// <summary>It arrives late, possibly after its deadline.</summary>
+    /// <summary>A call, reply, or message arrives late, possibly after its deadline.</summary>
     Late,
 
     /// <summary>A message arrives only when its process sends a release, so that the two cross.</summary>
     LateMessage,
 
-    /// <summary>A call that may be repeated arrives twice.</summary>
+    /// <summary>An idempotent call arrives twice.</summary>
     Repeated,
 
-    /// <summary>A call fails early because its connection breaks, whether it runs or not.</summary>
+    /// <summary>A call fails early because its connection breaks. The call might still run.</summary>
     Cut,
 
-    /// <summary>For a while, no packet reaches or leaves a process.</summary>
+    /// <summary>No packet reaches or leaves a process for a while.</summary>
     Outage,
 
-    /// <summary>For a while, a process does nothing.</summary>
+    /// <summary>A process is paused for a while.</summary>
     Pause,
 
     Crash,
@@ -37,12 +37,12 @@ internal enum Fault
     /// <summary>Redis deletes the key of a lock or of its queue.</summary>
     Eviction,
 
-    /// <summary>A replica takes over that lacks the last writes. A server of a quorum restarts from an old snapshot.</summary>
+    /// <summary>A replica that lacks the latest writes takes over. A quorum server restarts from an old snapshot.</summary>
     Failover,
 
     /// <summary>Redis deletes all keys.</summary>
     Flush,
 
-    /// <summary>For a while, Redis is at its <c>maxmemory</c>.</summary>
+    /// <summary>Redis is at its <c>maxmemory</c> limit for a while.</summary>
     FullMemory,
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>The choices of a worker: what it requests, and how long everything takes.</summary>
+/// <summary>Makes a worker's random choices: what it requests and how long each step takes.</summary>
 /// <param name="run">The run.</param>
 /// <param name="process">The worker's process.</param>
 /// <param name="number">The worker's number in its process.</param>
@@ -59,7 +59,7 @@ internal sealed class Habits(Run run, Process process, int number)
         _ => Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan),
     };
 
-    /// <summary>When it cancels its request. Null if it does not.</summary>
+    /// <summary>Returns the delay after which the worker cancels its request, or null if it doesn't cancel.</summary>
     public TimeSpan? Cancellation() => IsImpatient
         ? Dice.Chance(0.5) ? Dice.UpTo(Scenario.Latency) : null
         : Dice.Chance(IsCrowded ? 0.3 : 0.2) ? GivingUpTime(TimeSpan.FromSeconds(3)) : null;
@@ -68,7 +68,7 @@ internal sealed class Habits(Run run, Process process, int number)
 
     public bool ReleasesInBackground() => Scenario.ReleasesInBackground && Dice.Chance(0.8);
 
-    // Often near the longest hold, where renewals get shorter. A long TTL is there to show leftovers, and would only cost steps here.
+    // Often choose a time close to MaxHold, where renewals get shorter. A long TTL exists to reveal leftovers, and would only add steps here.
     public TimeSpan HoldingTime()
     {
         var longest = Scenario.Ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * (Scenario.MaxHold ?? (1.5 * Scenario.Ttl));
@@ -83,6 +83,6 @@ internal sealed class Habits(Run run, Process process, int number)
         };
     }
 
-    // In a crowd, waiters leave while permits pass, and leave their tokens and places to later ones.
+    // Under crowded load, waiters leave while permits are being passed, so later waiters inherit their tokens and queue entries.
     private TimeSpan GivingUpTime(TimeSpan longest) => IsCrowded ? Moment + Dice.UpTo(6 * Scenario.Latency) : Dice.Scale(Moment, longest);
 }

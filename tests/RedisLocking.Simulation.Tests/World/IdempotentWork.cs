@@ -4,10 +4,10 @@ using RedisLocking.Simulation.Tests.Promises;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>What an idempotent request does with its record: it begins, works unless there is an answer, and stores its token as the answer.</summary>
+/// <summary>Simulates an idempotent request. It begins its record, does the work unless a response is stored, and stores its token as the response.</summary>
 internal sealed class IdempotentWork(Run run, Process process)
 {
-    // Several records share the lock, because all requests after the first answer would only be replays.
+    // Multiple records share the lock. With a single record, every request after the first response would be a replay.
     private readonly RecordToBegin _record = new($"request{run.Dice.Between(1, 4)}", "content"u8.ToArray(), TimeSpan.FromDays(1));
     private readonly IAnswerStore _answers = ((RedisLockProvider)process.Locks).Answers;
     private AnswerRecord? _begun;

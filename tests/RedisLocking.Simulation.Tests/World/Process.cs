@@ -5,10 +5,10 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>An application with a real provider. Its clock and its Redis clients are simulated.</summary>
+/// <summary>Simulates an application that has a real provider, a simulated clock, and simulated Redis clients.</summary>
 internal sealed class Process
 {
-    // After a pause, the events that are overdue run in any order within this time.
+    // After a pause, overdue events run in random order within this interval.
     private static readonly TimeSpan Waking = TimeSpan.FromMilliseconds(1);
 
     // The timing wheel's tick, and the resolution of its timer.
@@ -48,30 +48,35 @@ internal sealed class Process
 
     public Connection[] Connections { get; }
 
-    /// <summary>Whether the process is like one of the first two releases, which send no alerts and ask four times a second.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the process behaves like the first two releases, which send no alerts and poll four times per second.
+    /// </summary>
     public bool IsOlder { get; }
 
-    /// <summary>The calls whose replies have reached the process.</summary>
+    /// <summary>Gets the calls whose replies have reached the process.</summary>
     public List<CompletedCall> CompletedCalls { get; } = [];
 
-    /// <summary>The messages that have reached it.</summary>
+    /// <summary>Gets the messages that have reached the process.</summary>
     public List<(string Text, TimeSpan ArrivedAt)> Messages { get; } = [];
 
-    /// <summary>Whether it has crashed, or has exited after its provider was closed.</summary>
+    /// <summary>Gets a value indicating whether the process has crashed, or has exited after closing its provider.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>When it began to close its provider. Null if it has not.</summary>
+    /// <summary>Gets the time when the process started to close its provider, or null if it hasn't.</summary>
     public TimeSpan? ClosingSince { get; private set; }
 
-    /// <summary>Whether a loss may not be signalled yet. An answer that is handled first after a pause moves its timer to the next tick.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the process is paused or has just resumed, so that a loss might not be signaled yet. A reply that is handled
+    /// first after a pause moves its timer to the next tick.
+    /// </summary>
     public bool IsPaused => _run.Now <= _pausedUntil + Waking + Tick;
 
-    /// <summary>The sum of its pauses, with the whole of a current one.</summary>
+    /// <summary>Gets the total duration of all pauses, including the whole of the current one.</summary>
     public TimeSpan Paused { get; private set; }
 
     public TimeSpan RunningTime => _run.Now - Paused;
 
-    /// <summary>Runs the action in this process: later if it is paused, and never if it has ended.</summary>
+    /// <summary>Schedules an action in this process. The action is deferred while the process is paused, and never runs after it has exited.</summary>
     public void After(TimeSpan delay, Action action) => _run.Timeline.After(delay, () =>
     {
         if (HasEnded)
@@ -89,7 +94,7 @@ internal sealed class Process
         return end.Task;
     }
 
-    /// <summary>The session that its workers share. A new one is opened if there is none, or if it has ended.</summary>
+    /// <summary>Returns the session that the workers share, and opens a new one if there is none or it's no longer valid.</summary>
     public Task<ILockSession> SessionAsync()
     {
         if (_session is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Hold.IsOver: true } })
@@ -129,7 +134,7 @@ internal sealed class Process
 
     public void Exit() => HasEnded = true;
 
-    /// <summary>Shuts down in order: closes the session and the provider, tells the workers to stop, and exits.</summary>
+    /// <summary>Shuts down gracefully by closing the session and the provider, stopping the workers, and exiting.</summary>
     public async Task CloseAsync()
     {
         if (ClosingSince is not null)

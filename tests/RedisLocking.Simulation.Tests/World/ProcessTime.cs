@@ -1,6 +1,6 @@
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>The clock of a process. Its timers are events of that process, so a pause makes them late.</summary>
+/// <summary>Simulates the clock of a process. Its timers are events of that process, so a pause delays them.</summary>
 internal sealed class ProcessTime(Run run, Process process) : TimeProvider
 {
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

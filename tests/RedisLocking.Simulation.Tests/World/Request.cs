@@ -1,13 +1,13 @@
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>What a worker asks for.</summary>
-/// <param name="Names">One lock, or both for <c>AllOf</c>.</param>
-/// <param name="Reads">Whether it is a reader of <see cref="Main"/>.</param>
-/// <param name="Options">Its lease settings.</param>
-/// <param name="Wait">How long it waits.</param>
+/// <summary>Represents a worker's request for one or more locks.</summary>
+/// <param name="Names">The name of one lock, or of both locks for <c>AllOf</c>.</param>
+/// <param name="Reads">Whether the request is for a read lock on <see cref="Main"/>.</param>
+/// <param name="Options">The lease options.</param>
+/// <param name="Wait">The maximum time to wait.</param>
 internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options, TimeSpan Wait)
 {
-    /// <summary>The lock whose kind the scenario chooses. All others are mutexes.</summary>
+    /// <summary>The name of the lock whose kind the scenario chooses. All other locks are mutexes.</summary>
     public const string Main = "order:1";
 
     public const string Second = "order:2";
@@ -16,7 +16,7 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
 
     public IdempotentWork? Idempotent { get; init; }
 
-    /// <summary>The reader's lease that it upgrades.</summary>
+    /// <summary>Gets the read lease that the request upgrades, if any.</summary>
     public ILockLease? Upgraded { get; init; }
 
     public static string KeyOf(string name) => $"locks:{{{name}}}";
@@ -36,7 +36,7 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
         return (parts is [var only] ? only : Session?.AllOf(parts) ?? locks.AllOf(parts)).TryAcquireAsync(Wait, cancellationToken);
     }
 
-    /// <summary>Whether a process keeps the order of the two.</summary>
+    /// <summary>Returns whether the two requests are equivalent, so that a process serves them in order.</summary>
     public bool IsLike(Request other) =>
         Names is [var name] && other.Names is [var otherName] && name == otherName && Upgraded is null && other.Upgraded is null
         && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold)

@@ -5,31 +5,31 @@ using StackExchange.Redis;
 namespace RedisLocking.Simulation.Tests.World;
 
 /// <summary>
-/// One seed: two or three processes compete until their workers are done, and then come to rest. The thread pool must have one thread,
-/// and no other work. Continuations then run in the same order each time, and all of them run before the next event.
+/// Runs one seed, in which two or three processes compete until their workers finish and then become idle. The thread pool must have one thread and
+/// no other work, so that continuations always run in the same order and all complete before the next event.
 /// </summary>
 internal sealed class Run
 {
-    // Faults end here at the latest, so that a wait without end must be served.
+    // Faults stop by this time at the latest, so that an infinite wait must eventually be served.
     private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(30);
 
-    // Longer than all turns of all workers, one after the other.
+    // Longer than all turns of all workers would take if they ran sequentially.
     private static readonly TimeSpan WorkEnds = TimeSpan.FromMinutes(10);
 
-    // A late packet arrives, the next sweep is up to 5 s away, and one more may have been lost.
+    // Allows for a late packet, up to 5 s until the next sweep, and one more sweep that might have been lost.
     private static readonly TimeSpan Settling = Connection.Latest + TimeSpan.FromSeconds(8);
 
-    // Longer than an id is swept.
+    // Longer than the period during which an ID is swept.
     private static readonly TimeSpan Sweeping = TimeSpan.FromMinutes(3);
 
-    // Many times more than a run takes.
+    // Many times more steps than a run needs.
     private const int MostSteps = 300_000;
 
     private static Exception? _unexpected;
 
     private int _steps;
 
-    // The engine starts calls without awaiting them, so their exceptions would be lost. So would those of the workers.
+    // The engine starts calls without awaiting them, so their exceptions would otherwise be lost. The same applies to the workers.
     static Run() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
     {
         if (thrown.Exception is not (StoreFailure or LockException or RedisException or IOException
@@ -72,7 +72,7 @@ internal sealed class Run
 
     public Process ProcessOf(string leaseId) => Processes[leaseId["v1/".Length] - 'A'];
 
-    /// <summary>Returns the promise that was broken, or the exception of the engine. Null if all went well.</summary>
+    /// <summary>Runs the seed and returns a description of the broken promise or engine exception, or null if the run passed.</summary>
     public async Task<string?> PlayAsync()
     {
         _unexpected = null;
@@ -88,7 +88,7 @@ internal sealed class Run
         }
         finally
         {
-            // The meter of a provider lives until it is disposed.
+            // A provider's meter stays alive until it's disposed.
             foreach (var process in Processes)
             {
                 process.Exit();
@@ -128,7 +128,7 @@ internal sealed class Run
         }
     }
 
-    // If a failover has lost the release of a session's lock, the lock stays until the session ends.
+    // If a failover has lost the release of a session's lock, the lock remains held until the session is closed.
     private void CloseSessionsOfLostReleases()
     {
         foreach (var id in History.IdsIn(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayStay(id)))
@@ -143,7 +143,7 @@ internal sealed class Run
         await PassAsync(Settling);
         Leftovers.CheckRedis(this);
 
-        // The sweeps would take more steps than the rest of the run.
+        // Check only occasionally, because the sweeps take more steps than the rest of the run.
         if (Dice.Chance(0.05))
         {
             await PassAsync(Sweeping);
@@ -173,7 +173,7 @@ internal sealed class Run
         return true;
     }
 
-    /// <summary>Plays what does not belong to a call or a worker.</summary>
+    /// <summary>Injects the faults and events that aren't tied to a call or a worker.</summary>
     private void Disturb()
     {
         Scenario.IsHealed |= Now > FaultsEnd;

@@ -1,9 +1,12 @@
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>The settings of one run. Each feature and each fault is absent in many runs, because frequent ones hide the rare orders of the others.</summary>
+/// <summary>
+/// Represents the settings of one run. Each feature and fault is absent from many runs, because frequent events would hide the rare orderings of
+/// others.
+/// </summary>
 internal sealed class Scenario
 {
-    // Starts a second random sequence. A setting that is added to its end doesn't change the other choices of the seeds that tests refer to.
+    // Seeds a second random sequence. A setting that is appended to that sequence doesn't change the other choices of the seeds that tests refer to.
     private const int SecondSequence = 49434;
 
     private static readonly Fault[] Faults = Enum.GetValues<Fault>();
@@ -75,52 +78,58 @@ internal sealed class Scenario
         HasWorkingNetwork = Faults.Except(OfProcesses).All(fault => !Has(fault));
     }
 
-    /// <summary>Whether a release pauses the process at the head of the queue. The next one must then end its claim, also without an alert.</summary>
+    /// <summary>
+    /// Gets a value indicating whether a release pauses the process at the head of the queue. The next waiter must then detect the end of the handoff
+    /// window, even without an alert.
+    /// </summary>
     public bool StallsHandOffs { get; }
 
-    /// <summary>Whether permits pass on inside each process while answers are late. Their tokens must still rise.</summary>
+    /// <summary>Gets a value indicating whether permits are passed within each process while replies are late. Their tokens must still increase.</summary>
     public bool PassesPermits { get; }
 
-    /// <summary>Whether a replica stops following between two grants, so that a failover keeps one passing permit and loses another.</summary>
+    /// <summary>
+    /// Gets a value indicating whether replication stops between two acquisitions, so that a failover keeps one permit that is being passed and loses
+    /// another.
+    /// </summary>
     public bool LosesPermits { get; }
 
-    /// <summary>Whether a full memory is the only fault, so that permits must last through it.</summary>
+    /// <summary>Gets a value indicating whether the memory limit is the only fault. Permits must survive it.</summary>
     public bool FillsMemory { get; }
 
     public bool IsQuorum { get; }
 
-    /// <summary>The size of the semaphore. 1 for readers and writers, and null for a mutex.</summary>
+    /// <summary>Gets the size of the semaphore, 1 for readers and writers, or null for a mutex.</summary>
     public int? Permits { get; }
 
     public bool HasReaders { get; }
 
     public Load Load { get; }
 
-    /// <summary>Whether readers upgrade and writers downgrade.</summary>
+    /// <summary>Gets a value indicating whether readers upgrade and writers downgrade.</summary>
     public bool HasExchanges { get; }
 
-    /// <summary>Whether there is a second lock, a mutex, which is requested alone or together with the first.</summary>
+    /// <summary>Gets a value indicating whether there's a second lock, a mutex, which is requested alone or together with the first.</summary>
     public bool HasAllOf { get; }
 
     public bool HasSessions { get; }
 
-    /// <summary>Whether the first lock is that of an idempotency key.</summary>
+    /// <summary>Gets a value indicating whether the first lock belongs to an idempotency key.</summary>
     public bool HasIdempotentRequests { get; }
 
     public bool HasMixedTtls { get; }
 
-    /// <summary>Whether workers continue to work for a few round trips after their provider starts to close.</summary>
+    /// <summary>Gets a value indicating whether workers continue for a few round trips after their provider starts to close.</summary>
     public bool StopsSlowly { get; }
 
-    /// <summary>Whether a process that shuts down disposes its provider before its session.</summary>
+    /// <summary>Gets a value indicating whether a process that shuts down disposes its provider before its session.</summary>
     public bool ClosesSessionLast { get; }
 
-    /// <summary>The longest TTL, which is also that of sessions.</summary>
+    /// <summary>Gets the maximum TTL, which is also the session TTL.</summary>
     public TimeSpan Ttl { get; }
 
     public TimeSpan? MaxHold { get; }
 
-    /// <summary>The MinHold that half of the requests have. Null if none has one.</summary>
+    /// <summary>Gets the MinHold that half of the requests use, or null if no request uses one.</summary>
     public TimeSpan? MinHold { get; }
 
     public TimeSpan? HoldOff { get; }
@@ -135,29 +144,35 @@ internal sealed class Scenario
 
     public TimeSpan MaxOutage { get; }
 
-    /// <summary>The longest way of a packet that is not late.</summary>
+    /// <summary>Gets the maximum transit time of a packet that isn't late.</summary>
     public TimeSpan Latency { get; }
 
-    /// <summary>The speed of the servers' clocks, relative to the processes.</summary>
+    /// <summary>Gets the speed of the servers' clocks relative to the processes' clocks.</summary>
     public double ServerSpeed { get; }
 
-    /// <summary>Whether packets that are not late keep their order, as on one connection. With the spare client there are two.</summary>
+    /// <summary>
+    /// Gets a value indicating whether packets that aren't late stay in order, as on a single connection. With the spare client, there are two
+    /// connections.
+    /// </summary>
     public bool KeepsOrder { get; }
 
-    /// <summary>Whether the servers have all scripts already. Otherwise the first call of each is sent twice.</summary>
+    /// <summary>Gets a value indicating whether the servers already have all scripts. If not, the first call of each script is sent twice.</summary>
     public bool KnowsScripts { get; }
 
-    /// <summary>Whether loading the scripts of a quorum can take a whole deadline or TTL. The first grant then needs up to eight round trips.</summary>
+    /// <summary>
+    /// Gets a value indicating whether loading a quorum's scripts can take a whole deadline or TTL. The first acquisition then needs up to eight
+    /// round trips.
+    /// </summary>
     public bool StartsTooSlowly => IsQuorum && !KnowsScripts && (OperationDeadline < 16 * Latency || Ttl < 16 * Latency);
 
     public bool HasNativeDelete { get; }
 
     public bool HasFaults { get; }
 
-    /// <summary>Whether only processes have faults, and Redis and the network have none.</summary>
+    /// <summary>Gets a value indicating whether Redis and the network are free of faults, so that only processes can fail.</summary>
     public bool HasWorkingNetwork { get; }
 
-    /// <summary>Whether faults have ceased for the rest of the run.</summary>
+    /// <summary>Gets or sets a value indicating whether faults have stopped for the rest of the run.</summary>
     public bool IsHealed { get; set; }
 
     public bool LosesData => Has(Fault.Eviction) || Has(Fault.Failover) || Has(Fault.Flush);
@@ -178,24 +193,24 @@ internal enum Load
 {
     Few,
 
-    /// <summary>More workers, with short holds, so that waiters lack a place in Redis and locks pass inside a process.</summary>
+    /// <summary>More workers with short hold times, so that some waiters have no queue entry in Redis and locks are passed within a process.</summary>
     Crowded,
 
-    /// <summary>Many workers of one process keep a semaphore busy with short holds, so that multiple permits pass concurrently.</summary>
+    /// <summary>Many workers in one process keep a semaphore busy with short hold times, so that multiple permits are passed concurrently.</summary>
     Saturated,
 
-    /// <summary>Holds are long and waits have no end, so that waiters become quiet.</summary>
+    /// <summary>Hold times are long and waits are infinite, so that waiters become quiet.</summary>
     Patient,
 
-    /// <summary>A worker or two cancel calls that are under way, and ask again at once. Without faults, most refusals would be wrong.</summary>
+    /// <summary>One or two workers cancel calls in flight and immediately try again. Without faults, most conflicts would be incorrect.</summary>
     Impatient,
 
-    /// <summary>Readers upgrade, and release in the background while the message of their grant is late. A long TTL shows what they leave.</summary>
+    /// <summary>Readers upgrade, and release in the background while their handoff message is delayed. A long TTL reveals any leftovers.</summary>
     Upgrading,
 
-    /// <summary>Many workers of one process wait on a very fast network, and each hold outlasts the budget. They reserve many tokens.</summary>
+    /// <summary>Many workers in one process wait on a very fast network, and each hold time exceeds the budget. They reserve many tokens.</summary>
     Backlog,
 
-    /// <summary>Many workers of one process hold a lock each, with TTLs of their own.</summary>
+    /// <summary>Many workers in one process each hold a separate lock with a different TTL.</summary>
     Herd,
 }

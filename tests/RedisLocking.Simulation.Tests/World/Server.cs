@@ -4,7 +4,7 @@ using RedisLocking.Simulation.Tests.Store;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>One Redis: the keys, with a clock, subscribers, an identity, and the faults of a server.</summary>
+/// <summary>Simulates one Redis server, including its keys, clock, subscribers, identity, and faults.</summary>
 internal sealed class Server : IHost
 {
     public const string Counter = "locks:token";
@@ -12,7 +12,7 @@ internal sealed class Server : IHost
     private static readonly Interpreter Lua = new();
     private static readonly ConditionalWeakTable<string, string> OlderTexts = [];
 
-    // Also the way of the clock during which tokens may repeat.
+    // This also covers the clock interval during which tokens could repeat.
     private static readonly TimeSpan ShortestFailover = TimeSpan.FromMilliseconds(5);
 
     private readonly Run _run;
@@ -26,7 +26,7 @@ internal sealed class Server : IHost
     {
         (_run, Name, Keys, Info) = (run, $"Redis{(run.Scenario.IsQuorum ? number : null)}", new Keyspace(this), "run_id:1");
 
-        // A counter that is far ahead of the clock gives tokens without gaps, so an unreserved token collides.
+        // A counter that is far ahead of the clock issues consecutive tokens, so any token that wasn't reserved causes a collision.
         var last = !run.Scenario.LosesData && run.Dice.Chance(0.2) ? 1L << 50 : 1;
         Keys[Counter] = new Entry($"{last}", [], Entry.Never);
         Keys[Counter + ":member"] = new Entry("1", [], Entry.Never);
@@ -44,10 +44,10 @@ internal sealed class Server : IHost
     public long Microseconds =>
         Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.Beginning.ToUnixTimeMilliseconds() * 1000));
 
-    /// <summary>How long a packet that arrives now waits for the server.</summary>
+    /// <summary>Gets the time for which a packet that arrives now must wait for the server.</summary>
     public TimeSpan Downtime => _downUntil - _run.Now;
 
-    /// <summary>When this millisecond of the server begins, in the time of the processes.</summary>
+    /// <summary>Converts the start of a millisecond on the server's clock to the time of the processes.</summary>
     public TimeSpan TimeOf(long millisecond) =>
         millisecond == Entry.Never ? TimeSpan.MaxValue
             : TimeSpan.FromMilliseconds((millisecond - Timeline.Beginning.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
@@ -64,8 +64,9 @@ internal sealed class Server : IHost
 
     public void OnChanged(string key, Entry? entry) => _run.History.OnChanged(this, key, entry);
 
+    /// <summary>Executes a call and returns its reply.</summary>
     /// <param name="call">The call.</param>
-    /// <param name="isOlder">Whether the caller is of a release whose scripts know no alerts.</param>
+    /// <param name="isOlder">Whether the caller runs an older release whose scripts don't support alerts.</param>
     public object? Run(Call call, bool isOlder)
     {
         if (call.Script is not { } script)
@@ -84,7 +85,7 @@ internal sealed class Server : IHost
             ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal)) : script.Text;
         var reply = Lua.Run(Keys, text, call.Keys, call.Arguments);
 
-        // No server grants more than one lock in a microsecond.
+        // A real server doesn't grant more than one lock per microsecond.
         _busyUntil = Microseconds + call.Keys.Length;
         return reply;
     }
@@ -110,7 +111,7 @@ internal sealed class Server : IHost
         _run.Timeline.After(duration, () => Keys.IsFull = false);
     }
 
-    /// <summary>A replica stops following now, and takes over after this time.</summary>
+    /// <summary>Simulates a replica that stops replicating now and takes over after the specified time.</summary>
     public void FailOverAfter(TimeSpan lag)
     {
         var (snapshot, losses) = (Keys.Snapshot(), _run.History.Losses);

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>Virtual time, and everything that will happen. Each event is one step of the simulation.</summary>
-/// <param name="traces">Whether to keep a trace. It takes most of the time, and changes no choice.</param>
+/// <summary>Provides virtual time and the queue of future events. Each event is one step of the simulation.</summary>
+/// <param name="traces">Whether to record a trace. Tracing dominates the run time but doesn't affect random choices.</param>
 internal sealed class Timeline(bool traces)
 {
-    /// <summary>The wall clock at the beginning of a run.</summary>
+    /// <summary>The wall-clock time at the start of a run.</summary>
     public static readonly DateTimeOffset Beginning = DateTimeOffset.UnixEpoch.AddSeconds(1000);
 
     private readonly PriorityQueue<Action, (TimeSpan At, long Number)> _events = new();
@@ -17,7 +17,7 @@ internal sealed class Timeline(bool traces)
 
     public IReadOnlyList<string> Lines => _lines;
 
-    /// <summary>Adds a line to the trace. Null without a trace, so that the line is not even formatted.</summary>
+    /// <summary>Gets a delegate that adds a line to the trace, or null if tracing is off, so that the line isn't formatted.</summary>
     public Action<string>? Trace => traces ? Write : null;
 
     public void After(TimeSpan delay, Action action) => _events.Enqueue(action, (delay > TimeSpan.Zero ? Now + delay : Now, _added++));

@@ -3,7 +3,7 @@ using RedisLocking.Simulation.Tests.Promises;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>Application code: it acquires a lock, holds it and releases it, a few times. It tells the referee of each call and its result.</summary>
+/// <summary>Simulates application code that acquires, holds, and releases a lock a few times, and reports each call and result to the referee.</summary>
 internal sealed class Worker(Run run, Process process, int number)
 {
     private static readonly string MainQueue = Request.KeyOf(Request.Main) + LockKeys.QueueSuffix;
@@ -38,7 +38,7 @@ internal sealed class Worker(Run run, Process process, int number)
         IsDone = true;
     }
 
-    /// <summary>Ends its work under the lock soon, as a handler does whose token is cancelled.</summary>
+    /// <summary>Makes the worker finish its work under the lock soon, like a handler whose cancellation token is canceled.</summary>
     public void Stop()
     {
         if (_holding is not { } holding)

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.DetachedLeases;
 
-/// <summary>What a test sees of detached leases, and what it makes go wrong with them.</summary>
+/// <summary>Tests the history and fault injection of TestLocks for detached leases.</summary>
 [Tier.Unit]
 public sealed class DetachedLeaseTests : IAsyncDisposable
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Elections;
 
-/// <summary>What the test can do to a lock it can do to an election.</summary>
+/// <summary>Verifies that the faults that TestLocks injects into locks also apply to elections.</summary>
 [Tier.Unit]
 public sealed class ElectionTests : IDisposable
 {

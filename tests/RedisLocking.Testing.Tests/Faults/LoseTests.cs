@@ -23,7 +23,7 @@ public sealed class LoseTests : IAsyncDisposable
 
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldBe("The lease on lock 'order:42' is lost: the test revoked it. Another caller might hold the lock.");
-        await lost.CancelledAsync(); // For several locks, a token that was read before is cancelled by a callback.
+        await lost.CancelledAsync(); // For multiple locks, a callback cancels a Lost token that was read earlier.
         (await lease.ReleaseAsync()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
     }
@@ -151,7 +151,7 @@ public sealed class LoseTests : IAsyncDisposable
                 }
                 catch (InvalidOperationException)
                 {
-                    return false; // It had been released before.
+                    return false; // The release won the race.
                 }
             });
 

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
 
-/// <summary>Only a release by the code under test keeps a lock for its MinHold.</summary>
+/// <summary>Verifies that MinHold applies only to a release by the code under test.</summary>
 [Tier.Unit]
 public sealed class MinHoldTests : IAsyncDisposable
 {

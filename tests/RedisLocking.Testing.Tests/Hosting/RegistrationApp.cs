@@ -8,7 +8,7 @@ using UserRegistration.Users;
 
 namespace RedisLocking.Testing.Tests.Hosting;
 
-/// <summary>The sample's API with a test's locks in the place of its own.</summary>
+/// <summary>Hosts the sample API with its lock provider replaced by <see cref="TestLocks"/>.</summary>
 public sealed class RegistrationApp : IAsyncDisposable
 {
     private readonly WebApplicationFactory<RegisterUser> _factory;

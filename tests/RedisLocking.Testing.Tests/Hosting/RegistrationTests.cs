@@ -6,7 +6,7 @@ using UserRegistration.Users;
 
 namespace RedisLocking.Testing.Tests.Hosting;
 
-/// <summary>What an application's own tests see: the sample's endpoint, MediatR request and store, over a test's locks.</summary>
+/// <summary>Tests the sample's endpoint, MediatR request, and store with <see cref="TestLocks"/>, as an application's tests would.</summary>
 [Tier.Unit]
 public sealed class RegistrationTests
 {
@@ -69,7 +69,7 @@ public sealed class RegistrationTests
         (await app.RowsAsync("Ada")).ShouldBe(0);
     }
 
-    /// <summary>Loses the lock between the handler's look and its write, once the handler has it.</summary>
+    /// <summary>Revokes the lock between the handler's read and its write.</summary>
     private sealed class LosingStore(IUserStore store, TestLocks locks) : IUserStore
     {
         public async Task<IReadOnlyList<User>> FindAsync(UserName name)

@@ -1,6 +1,6 @@
 namespace RedisLocking.Testing.Tests.Sessions;
 
-/// <summary>What the test can do to a session's locks is what it can do to any.</summary>
+/// <summary>Verifies that the faults that TestLocks injects also apply to session locks.</summary>
 [Tier.Unit]
 public sealed class SessionTests : IDisposable
 {
