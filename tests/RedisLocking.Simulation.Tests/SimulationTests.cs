@@ -51,7 +51,7 @@ public sealed class SimulationTests
             "it was not sent", "the connection broke", "did not answer in time", "has no network", "pauses", "crashes", "exits", "closes its session",
             "evicts locks:{order:1}\n", "evicts locks:{order:1}:queue", "fails over", "is flushed",
             "as an upgrade", "in a session", "has the lock", "gets a conflict", "is cancelled",
-            "gets LockUnavailableException", "releases its lost lease", "answers False",
+            "gets LockUnavailableException", "releases its lost lease", "returns False",
         ];
         expected.Where(words => !trace.Contains(words, StringComparison.Ordinal)).ShouldBeEmpty();
     }

@@ -19,11 +19,12 @@ internal sealed class Conflicts(Run run)
         // If two readers upgrade, the second is rejected immediately.
         var limit = request.Upgraded is null ? refused.Began + request.Wait : run.Now;
         if (request.Upgraded is null && (request.Wait < TimeSpan.Zero || run.Now < limit))
-            throw new BrokenPromiseException($"a caller waits as long as it is willing to: {name} was refused before");
+            throw new BrokenPromiseException($"a caller waits as long as it is willing to: {name} got a conflict before its timeout");
 
         // A waiter polls four times per second, or else when its wait expires. It can share a call that started before its own.
-        var answered = (request.Wait == TimeSpan.Zero || request.Upgraded is not null ? refused.Began : limit - WaitTimes.AskEvery)
-            - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
+        var canFailImmediately = request.Wait == TimeSpan.Zero || request.Upgraded is not null;
+        var lastAttempt = canFailImmediately ? refused.Began : limit - WaitTimes.AskEvery;
+        var answered = lastAttempt - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
         var since = answered - (Scenario.HasFaults ? refused.Process.Paused + (2 * Scenario.OperationDeadline) : TimeSpan.Zero);
         if (request.Names.Any(one => HadLocalRival(refused, one, Scenario.HasFaults ? since : refused.Began)))
             return;
@@ -31,21 +32,31 @@ internal sealed class Conflicts(Run run)
             return;
         if (!refused.Process.CompletedCalls.Exists(call => call.ArrivedAt >= since))
             throw new BrokenPromiseException(
-                $"an outage is never a conflict: {name} was refused, and Redis has not answered since {since.TotalMilliseconds:0} ms");
+                $"an outage is never a conflict: {name} got a conflict, and Redis has not replied since {since.TotalMilliseconds:0} ms");
         if (!request.Names.Any(one => run.History.IdsSince(one, since, WaitersRefuse(one)).Any(id => MayRefuse(id, refused))))
             throw new BrokenPromiseException(
-                $"a conflict has a holder: {name} was refused, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
+                $"a conflict has a holder: {name} got a conflict, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
     }
 
     // A new caller doesn't overtake the waiters for a permit. During a hold-off, however, waiters can be queued for a free lock.
     private bool WaitersRefuse(string name) => name == Request.Main && Scenario.Permits is not null && !(Scenario.HoldOff is not null && Scenario.LosesData);
 
     // A caller that doesn't wait also gets a conflict while its own process is waiting for the lock.
-    private bool HadLocalRival(Attempt refused, string name, TimeSpan since) =>
-        run.Referee.Tenures.Exists(tenure => IsRival(tenure.Attempt, refused, name) && !(tenure.EndedAt < since))
-        || (!(Scenario.HasFaults && refused.Request.Wait != TimeSpan.Zero)
-            && run.Referee.Attempts.Exists(other => IsRival(other, refused, name) && !(other.EndedAt < since)
-                && !(other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested)));
+    private bool HadLocalRival(Attempt refused, string name, TimeSpan since)
+    {
+        var hadLocalHolder = run.Referee.Tenures.Exists(tenure => IsRival(tenure.Attempt, refused, name) && !(tenure.EndedAt < since));
+        if (hadLocalHolder)
+            return true;
+        if (Scenario.HasFaults && refused.Request.Wait != TimeSpan.Zero)
+            return false;
+
+        return run.Referee.Attempts.Exists(other =>
+        {
+            var completedEarlier = other.EndedAt < since;
+            var wasCanceledEarlier = other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested;
+            return IsRival(other, refused, name) && !completedEarlier && !wasCanceledEarlier;
+        });
+    }
 
     // An AllOf caller holds the first locks while it waits for a later one, and has no lease yet. It detects a loss within one TTL.
     private bool HadLocalPart(Attempt refused, string name, TimeSpan since) =>

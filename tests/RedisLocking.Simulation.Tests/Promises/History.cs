@@ -131,8 +131,12 @@ internal sealed class History(Run run)
         .Where(holder => holder.Ends >= server.Keys.Now)
         .Select(holder => holder.Id);
 
-    private static IEnumerable<(string Id, long Ends)> IdsIn(string key, Entry? entry) =>
-        entry is null ? []
-        : key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal) ? entry.Members.Select(place => (place.Name, entry.Ends))
-        : entry.Holders.Where(holder => holder.Id.StartsWith("v1/", StringComparison.Ordinal));
+    private static IEnumerable<(string Id, long Ends)> IdsIn(string key, Entry? entry)
+    {
+        if (entry is null)
+            return [];
+        if (key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal))
+            return entry.Members.Select(place => (place.Name, entry.Ends));
+        return entry.Holders.Where(holder => holder.Id.StartsWith("v1/", StringComparison.Ordinal));
+    }
 }

@@ -64,7 +64,7 @@ internal sealed class Holders(Run run)
     public void CheckRelease(Tenure tenure, bool wasHeld)
     {
         if (!wasHeld && MustKeep(tenure) && Scenario.MaxHold is null)
-            throw new BrokenPromiseException($"a long job keeps its lock: the release of {tenure.Attempt.Worker.Name} answered false");
+            throw new BrokenPromiseException($"a long job keeps its lock: the release of {tenure.Attempt.Worker.Name} returned false");
     }
 
     private static TimeSpan TtlOf(RedisLease lease) => (lease.Hold.Session ?? lease.Hold).Ttl;
@@ -105,7 +105,11 @@ internal sealed class Holders(Run run)
     private void CheckAgainstRedis(Tenure tenure, RedisLease lease)
     {
         if (!_ends.TryGetValue(lease, out var known) || known.Version != run.History.Version)
-            _ends[lease] = known = (run.History.Version, EndOf(lease.Hold));
+        {
+            known = (run.History.Version, EndOf(lease.Hold));
+            _ends[lease] = known;
+        }
+
         if (known.Ends > lease.Hold.Until || IsForgotten(lease) || IsNoLongerConfirmed(lease))
             return;
 
@@ -124,6 +128,10 @@ internal sealed class Holders(Run run)
     private TimeSpan? EndOf(Hold hold)
     {
         var own = EndOf(run, hold.Keys.Lock, hold.Id);
-        return hold.Session is not { } session ? own : EndOf(session) is var ofSession && (ofSession is null || ofSession < own) ? ofSession : own;
+        if (hold.Session is not { } session)
+            return own;
+
+        var ofSession = EndOf(session);
+        return ofSession is null || ofSession < own ? ofSession : own;
     }
 }

@@ -80,12 +80,16 @@ internal sealed class IdleWatch(Run run)
         var (holders, waiters) = (run.Referee.OpenTenures, run.Referee.OpenAttempts);
         if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.AskEvery))
             throw new BrokenPromiseException(
-                $"room is used: {waiters.Count} workers have waited beside {holders.Count} holders since {_unusedSince?.TotalMilliseconds:0} ms");
+                $"room is used: {waiters.Count} workers have waited, with only {holders.Count} holders, since {_unusedSince?.TotalMilliseconds:0} ms");
 
         var hasRoom = holders.Count < (Scenario.Permits ?? 1)
             || (holders.TrueForAll(tenure => tenure.Reads) && waiters.TrueForAll(attempt => attempt.Request.Reads));
         var isUnused = waiters.Count > 0 && hasRoom && (Scenario.MinHold is null || !run.Servers.SelectMany(HoldersInRedis).Any(LeaseIdText.IsReleased));
-        _unusedSince = !isUnused ? null : _tenures == run.Referee.Tenures.Count ? _unusedSince ?? run.Now : run.Now;
+        var hasNewHolder = _tenures != run.Referee.Tenures.Count;
+        if (!isUnused)
+            _unusedSince = null;
+        else if (_unusedSince is null || hasNewHolder)
+            _unusedSince = run.Now;
         _tenures = run.Referee.Tenures.Count;
     }
 }

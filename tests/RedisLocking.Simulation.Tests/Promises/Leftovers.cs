@@ -39,15 +39,24 @@ internal static class Leftovers
     private static string? Find(object? value, HashSet<object> seen)
     {
         if (value is string text)
-            return text.Contains("order:", StringComparison.Ordinal)
-                || (text.StartsWith("v1/", StringComparison.Ordinal) && text[^1] != '/') ? $"'{text}'" : null;
+        {
+            var isLeaseId = text.StartsWith("v1/", StringComparison.Ordinal) && text[^1] != '/';
+            var hasLockName = text.Contains("order:", StringComparison.Ordinal);
+            return isLeaseId || hasLockName ? $"'{text}'" : null;
+        }
+
         if (value is null || IsOutside(value) || !seen.Add(value))
             return null;
 
-        var inner = value is Array array
-            ? array.GetType().GetElementType()!.IsPrimitive ? [] : array.Cast<object?>()
-            : FieldsOf(value.GetType()).Select(field => field.GetValue(value));
-        return inner.Select(one => Find(one, seen)).FirstOrDefault(path => path is not null) is { } found ? $"{value.GetType().Name} > {found}" : null;
+        var found = GetChildren(value).Select(one => Find(one, seen)).FirstOrDefault(path => path is not null);
+        return found is null ? null : $"{value.GetType().Name} > {found}";
+    }
+
+    private static IEnumerable<object?> GetChildren(object value)
+    {
+        if (value is not Array array)
+            return FieldsOf(value.GetType()).Select(field => field.GetValue(value));
+        return array.GetType().GetElementType()!.IsPrimitive ? [] : array.Cast<object?>();
     }
 
     // A few batches are pooled for later calls and retain their last arguments.

@@ -89,7 +89,7 @@ internal sealed class Referee(Run run)
 
     public void OnReleased(Tenure tenure, bool wasHeld)
     {
-        run.Trace?.Invoke($"the release of {tenure.Attempt.Worker.Name} answers {wasHeld}");
+        run.Trace?.Invoke($"the release of {tenure.Attempt.Worker.Name} returns {wasHeld}");
         _holders.CheckRelease(tenure, wasHeld);
         if (wasHeld)
             Releases.OnSucceeded(tenure);

@@ -37,7 +37,12 @@ internal sealed class Tokens(Run run)
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");
 
             // Overlapping acquisitions by readers or of a semaphore have no defined order.
-            var least = name == Request.Main && run.Scenario.Permits > 1 ? before : shares ? Math.Max(before, ofWriters) : ofAll;
+            var least = ofAll;
+            if (name == Request.Main && run.Scenario.Permits > 1)
+                least = before;
+            else if (shares)
+                least = Math.Max(before, ofWriters);
+
             if (token < least && !MayBeUnawareOfLoss(part.Hold) && !part.Hold.IsOver)
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {least}");
             _last[name] = (Math.Max(ofAll, token), shares ? ofWriters : Math.Max(ofWriters, token));

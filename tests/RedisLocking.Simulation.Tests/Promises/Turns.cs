@@ -26,7 +26,9 @@ internal sealed class Turns(Run run)
             return;
         if (!granted.Process.CompletedCalls.Exists(call => Confirms(call, lease.Hold, passed)))
             throw new BrokenPromiseException($"a lock passes on only after a confirmation: {granted.Attempt.Worker.Name} got it without one");
-        if (TurnBegan(earlier.First, lease) + TimeSpan.FromTicks(Math.Max(Scenario.LocalPassBudget.Ticks, Scenario.MaxTurn.Ticks)) < passed)
+
+        var maxTurn = TimeSpan.FromTicks(Math.Max(Scenario.LocalPassBudget.Ticks, Scenario.MaxTurn.Ticks));
+        if (TurnBegan(earlier.First, lease) + maxTurn < passed)
             throw new BrokenPromiseException($"a turn ends: {granted.Attempt.Worker.Name} got the lock after it, while another process waited");
     }
 

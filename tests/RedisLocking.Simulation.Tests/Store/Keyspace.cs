@@ -76,8 +76,8 @@ internal sealed partial class Keyspace(IHost host)
         "MGET" => Array.ConvertAll(words, key => (object?)this[key]?.Text),
         "HMGET" => Array.ConvertAll(words[1..], name => (object?)this[words[0]]?.Fields.GetValueOrDefault(name)),
         "EXISTS" => (long)words.Count(key => this[key] is not null),
-        "PTTL" => this[words[0]] is not { } entry ? -2 : entry.Ends == Entry.Never ? -1 : entry.Ends - Now,
-        "TYPE" => new Status(this[words[0]] is not { } entry ? "none" : entry.Text is null ? "zset" : "string"),
+        "PTTL" => GetTtl(words[0]),
+        "TYPE" => new Status(GetTypeName(words[0])),
         "TIME" => new object[] { host.Microseconds / 1_000_000, host.Microseconds % 1_000_000 },
         "INFO" => host.Info,
         "PUBSUB" => new object[] { words[1], host.IsSubscribed(words[1]) ? 1L : 0L },
@@ -96,6 +96,20 @@ internal sealed partial class Keyspace(IHost host)
         ("PEXPIRE", null) => 0L,
         ("PEXPIRE", var entry) => Put(words[0], Whole(words[1]) > 0 ? entry with { Ends = Now + Whole(words[1]) } : null, 1L),
         _ => throw new NotSupportedException($"The simulated Redis does not support {command} {string.Join(' ', words)}."),
+    };
+
+    private long GetTtl(string key) => this[key] switch
+    {
+        null => -2,
+        { Ends: Entry.Never } => -1,
+        { } entry => entry.Ends - Now,
+    };
+
+    private string GetTypeName(string key) => this[key] switch
+    {
+        null => "none",
+        { Text: null } => "zset",
+        _ => "string",
     };
 
     private object Put(string key, Entry? entry, object reply)

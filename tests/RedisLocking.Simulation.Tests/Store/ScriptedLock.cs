@@ -33,7 +33,7 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
         "acquire" when scripts.AcquireArguments == 2 => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
         "acquire" =>
             Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, Claim, Channels, 0, QueueTtl, either ? id : id + "?"))),
-        "join" or "ask" => Rounded(AskReply.From(await OnLockAsync(scripts.Ask, id, ttl, 2, call == "ask" ? 0 : either ? 2 : 1, Claim, Channels, QueueTtl, 0))),
+        "join" or "ask" => Rounded(AskReply.From(await OnLockAsync(scripts.Ask, id, ttl, 2, GetJoinMode(call, either), Claim, Channels, QueueTtl, 0))),
         "stay" => Rounded(StayReply.From(await BatchAsync(scripts.Stay, [_counter, _lock, _queue], Channels, QueueTtl, either ? id + "!" : id))),
         "renew" => await BatchAsync(scripts.Renew, [_lock], ttl, id),
         "extend" => ExtendReply.From(await OnLockAsync(scripts.Extend, id, ttl, 2)),
@@ -58,6 +58,13 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     public async Task<string[]> PlacesAsync() => (string[])(await CommandAsync("ZRANGE", _queue, 0, -1, "WITHSCORES"))!;
 
     public async Task<long> LastTokenAsync() => (long)await CommandAsync("GET", _counter);
+
+    private static int GetJoinMode(string call, bool either)
+    {
+        if (call == "ask")
+            return 0;
+        return either ? 2 : 1;
+    }
 
     private static long Units(long milliseconds) => (long)Math.Ceiling(milliseconds / (double)Unit);
 

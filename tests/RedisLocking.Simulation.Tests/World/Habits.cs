@@ -27,9 +27,14 @@ internal sealed class Habits(Run run, Process process, int number)
         _ => Dice.Between(1, 3),
     };
 
-    public TimeSpan Rest() =>
-        Scenario.Load is Load.Herd or Load.Backlog || KeepsSemaphoreBusy || Dice.Chance(IsCrowded || IsImpatient ? 0.8 : 0.5)
-            ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+    public TimeSpan Rest()
+    {
+        if (Scenario.Load is Load.Herd or Load.Backlog || KeepsSemaphoreBusy)
+            return TimeSpan.Zero;
+
+        var skipProbability = IsCrowded || IsImpatient ? 0.8 : 0.5;
+        return Dice.Chance(skipProbability) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+    }
 
     public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
 
@@ -60,9 +65,14 @@ internal sealed class Habits(Run run, Process process, int number)
     };
 
     /// <summary>Returns the delay after which the worker cancels its request, or null if it doesn't cancel.</summary>
-    public TimeSpan? Cancellation() => IsImpatient
-        ? Dice.Chance(0.5) ? Dice.UpTo(Scenario.Latency) : null
-        : Dice.Chance(IsCrowded ? 0.3 : 0.2) ? GivingUpTime(TimeSpan.FromSeconds(3)) : null;
+    public TimeSpan? Cancellation()
+    {
+        if (IsImpatient)
+            return Dice.Chance(0.5) ? Dice.UpTo(Scenario.Latency) : null;
+
+        var probability = IsCrowded ? 0.3 : 0.2;
+        return Dice.Chance(probability) ? GivingUpTime(TimeSpan.FromSeconds(3)) : null;
+    }
 
     public bool Exchanges() => Scenario.HasExchanges && Dice.Chance(0.5);
 

@@ -27,13 +27,10 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
             return Upgraded.TryUpgradeAsync(Wait, cancellationToken);
         if (Idempotent is not null)
             return Idempotent.TryAcquireAsync(locks.Mutex(Main, Options), Wait, cancellationToken);
-        var parts = Array.ConvertAll(Names, name =>
-            Session is not null ? Session.Mutex(name)
-            : name != Main || scenario.Permits is not { } permits ? locks.Mutex(name, Options)
-            : !scenario.HasReaders ? locks.Semaphore(name, permits, Options)
-            : Reads ? locks.ReadLock(name, Options)
-            : locks.WriteLock(name, Options));
-        return (parts is [var only] ? only : Session?.AllOf(parts) ?? locks.AllOf(parts)).TryAcquireAsync(Wait, cancellationToken);
+
+        var parts = Array.ConvertAll(Names, name => CreateLock(locks, scenario, name));
+        var requested = parts is [var only] ? only : Session?.AllOf(parts) ?? locks.AllOf(parts);
+        return requested.TryAcquireAsync(Wait, cancellationToken);
     }
 
     /// <summary>Returns whether the two requests are equivalent, so that a process serves them in order.</summary>
@@ -42,7 +39,30 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
         && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold)
             == (other.Reads, other.Session, other.Options.Ttl, other.Options.Owner, other.Options.MinHold);
 
-    public override string ToString() =>
-        $"{string.Join(" and ", Names)}{(Upgraded is not null ? " as an upgrade" : Reads ? " to read" : "")}{(Session is null ? "" : " in a session")}"
-        + $"{(Options.MinHold is null ? "" : " with MinHold")}, and waits {(Wait < TimeSpan.Zero ? "without end" : $"{Wait.TotalMilliseconds:0.###} ms")}";
+    public override string ToString()
+    {
+        var text = string.Join(" and ", Names);
+        if (Upgraded is not null)
+            text += " as an upgrade";
+        else if (Reads)
+            text += " to read";
+        if (Session is not null)
+            text += " in a session";
+        if (Options.MinHold is not null)
+            text += " with MinHold";
+
+        var duration = Wait < TimeSpan.Zero ? "indefinitely" : $"{Wait.TotalMilliseconds:0.###} ms";
+        return $"{text}, and waits {duration}";
+    }
+
+    private IDistributedLock CreateLock(ILockProvider locks, Scenario scenario, string name)
+    {
+        if (Session is not null)
+            return Session.Mutex(name);
+        if (name != Main || scenario.Permits is not { } permits)
+            return locks.Mutex(name, Options);
+        if (!scenario.HasReaders)
+            return locks.Semaphore(name, permits, Options);
+        return Reads ? locks.ReadLock(name, Options) : locks.WriteLock(name, Options);
+    }
 }

@@ -24,17 +24,15 @@ internal sealed class Scenario
         var usesIdempotency = secondDice.Chance(0.1);
         StopsSlowly = secondDice.Chance(0.5);
         ClosesSessionLast = secondDice.Chance(0.3);
-        (StallsHandOffs, FillsMemory, PassesPermits) = (seed % 50 == 0, seed % 50 == 25, seed % 50 == 10);
+        StallsHandOffs = seed % 50 == 0;
+        FillsMemory = seed % 50 == 25;
+        PassesPermits = seed % 50 == 10;
         LosesPermits = seed % 100 == 30;
-        Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few : LosesPermits ? Load.Saturated : PassesPermits ? Load.Crowded
-            : dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
-            : dice.Chance(0.02) ? Load.Upgrading : dice.Chance(0.06) ? Load.Impatient
-            : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
+        Load = ChooseLoad();
         var upgrades = Load == Load.Upgrading;
         var needsMultiplePermits = PassesPermits || LosesPermits;
         IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && !needsMultiplePermits && dice.Chance(0.12);
-        Permits = upgrades ? 1 : FillsMemory ? dice.Between(1, 3) : needsMultiplePermits ? dice.Between(2, 3)
-            : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+        Permits = ChoosePermits();
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
@@ -73,7 +71,7 @@ internal sealed class Scenario
             Load.Patient => OfProcesses,
             _ => dice.OneOf([], OfProcesses, [Fault.Close], OfServers, [.. Faults.Except(OfServers)], Faults),
         };
-        _rates = [.. Faults.Select(fault => !possible.Contains(fault) ? 0 : possible.Length < 4 ? 0.25 : dice.OneOf(0, 0, 0.03, 0.25))];
+        _rates = [.. Faults.Select(fault => ChooseRate(fault, possible))];
         HasFaults = Faults.Any(Has);
         HasWorkingNetwork = Faults.Except(OfProcesses).All(fault => !Has(fault));
     }
@@ -187,6 +185,49 @@ internal sealed class Scenario
         .. GetType().GetProperties().Where(property => property.GetValue(this) is not (null or false))
             .Select(property => $"{property.Name} {property.GetValue(this)}"),
         .. Faults.Where(Has).Select(fault => $"{fault} {_rates[(int)fault]}")]);
+
+    private Load ChooseLoad()
+    {
+        if (StallsHandOffs)
+            return Load.Patient;
+        if (FillsMemory)
+            return Load.Few;
+        if (LosesPermits)
+            return Load.Saturated;
+        if (PassesPermits)
+            return Load.Crowded;
+        if (_dice.Chance(0.004))
+            return Load.Herd;
+        if (_dice.Chance(0.01))
+            return Load.Backlog;
+        if (_dice.Chance(0.02))
+            return Load.Upgrading;
+        if (_dice.Chance(0.06))
+            return Load.Impatient;
+        if (_dice.Chance(0.04))
+            return Load.Patient;
+        return _dice.Chance(0.3) ? Load.Crowded : Load.Few;
+    }
+
+    private int? ChoosePermits()
+    {
+        if (Load == Load.Upgrading)
+            return 1;
+        if (FillsMemory)
+            return _dice.Between(1, 3);
+        if (PassesPermits || LosesPermits)
+            return _dice.Between(2, 3);
+        if (IsQuorum)
+            return null;
+        return _dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+    }
+
+    private double ChooseRate(Fault fault, Fault[] possible)
+    {
+        if (!possible.Contains(fault))
+            return 0;
+        return possible.Length < 4 ? 0.25 : _dice.OneOf(0, 0, 0.03, 0.25);
+    }
 }
 
 internal enum Load

@@ -82,7 +82,8 @@ internal sealed class Server : IHost
 
         _isCallerOlder = isOlder;
         var text = isOlder
-            ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal)) : script.Text;
+            ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal))
+            : script.Text;
         var reply = Lua.Run(Keys, text, call.Keys, call.Arguments);
 
         // A real server doesn't grant more than one lock per microsecond.

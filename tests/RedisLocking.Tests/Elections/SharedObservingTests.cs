@@ -222,7 +222,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
         // The reader, its timer, and its subscription would each keep the name alive.
         await CollectedAsync(name);
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription has ended");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription was removed");
     }
 
     private static Task CollectedAsync(WeakReference reference) => Eventually.BecomesTrueAsync(
