@@ -10,7 +10,8 @@ public sealed class EveryProviderRunsEveryContract
 {
     private static readonly Type[] Types = typeof(EveryProviderRunsEveryContract).Assembly.GetTypes();
 
-    private static Type[] Contracts => [.. Types.Where(type => type is { IsAbstract: true, IsNested: false, IsGenericTypeDefinition: true } && TakesAFixture(type))];
+    private static Type[] Contracts =>
+        [.. Types.Where(type => type is { IsAbstract: true, IsNested: false, IsGenericTypeDefinition: true } && TakesAFixture(type))];
 
     private static Type[] Fixtures => [.. Types.Where(type => !type.IsAbstract && type.IsSubclassOf(typeof(ProviderFixture)))];
 

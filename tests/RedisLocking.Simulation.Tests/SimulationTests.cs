@@ -23,13 +23,15 @@ public sealed class SimulationTests
     [InlineData("458937")] // A join arrives during a hold-off, after its leave.
     [InlineData("664607")] // A permit that Redis has lost is passed during its turn, after the budget.
     [InlineData("751969")] // A promoted replica has the reader, but not its upgrade.
-    public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) => (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
+    public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) =>
+        (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
 
     [Fact]
     [Tier.System]
     public async Task A_seed_repeats_its_run_in_another_process_and_after_other_seeds()
     {
-        var (all, last) = (await OutputOfAsync("trace", "1", "200"), await OutputOfAsync("trace", "51", "150"));
+        var all = await OutputOfAsync("trace", "1", "200");
+        var last = await OutputOfAsync("trace", "51", "150");
 
         last.ShouldStartWith("Seed 51:");
         all.EndsWith(last, StringComparison.Ordinal).ShouldBeTrue();

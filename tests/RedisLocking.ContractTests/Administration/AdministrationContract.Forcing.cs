@@ -16,7 +16,8 @@ public abstract partial class AdministrationContract<TFixture>
     [OfferedKinds]
     public async Task Who_holds_a_lock_that_is_taken_away_has_lost_it_and_its_token_is_overtaken(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada", Ttl = TimeSpan.FromSeconds(10) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada", Ttl = TimeSpan.FromSeconds(10) })
+            .AcquireAsync(TimeSpan.Zero).WithPatience();
 
         var forced = (await OtherAdministration.ForceReleaseAsync("document:42").WithPatience()).ShouldNotBeNull();
 

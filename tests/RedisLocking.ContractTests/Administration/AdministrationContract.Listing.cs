@@ -58,7 +58,8 @@ public abstract partial class AdministrationContract<TFixture>
         var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         IReadOnlyList<LockInfo> found = [];
-        await Eventually.BecomesTrueAsync(async () => (found = (await Administration.ListWaitedForAsync().WithPatience()).Locks).Count > 0, "the lock is listed");
+        await Eventually.BecomesTrueAsync(
+            async () => (found = (await Administration.ListWaitedForAsync().WithPatience()).Locks).Count > 0, "the lock is listed");
 
         var one = found.ShouldHaveSingleItem();
         (one.Name.Value, one.HolderCount, one.Waiters).ShouldBe(("document:42", 1, 1));

@@ -57,7 +57,8 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     public async Task Holders_that_end_first_are_named_first()
     {
         await using var hours = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var minutes = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var minutes = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
+            .AcquireAsync(TimeSpan.Zero).WithPatience();
         var day = await (await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromHours(24)).WithPatience();
 
         var seen = (await Administration.FindAsync("catalog").WithPatience()).ShouldNotBeNull();

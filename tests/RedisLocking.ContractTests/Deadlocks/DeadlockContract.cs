@@ -29,7 +29,8 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [InlineData(true)]
     public async Task A_try_is_the_victim_although_it_is_older(bool wantsSeveral)
     {
-        var (trying, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var trying = await HoldAsync(Locks.Mutex("a"));
+        var other = await HoldAsync(OtherLocks.Mutex("b"));
         var attempt = trying.Start(() => (wantsSeveral ? Locks.AllOf("b", "c") : Locks.Mutex("b")).TryAcquireAsync(LongWait));
         await PassSeveralSearchesAsync();
         var younger = FinishAsync(other, OtherLocks.Mutex("a"));
@@ -47,9 +48,12 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [TimedFact]
     public async Task A_younger_wait_behind_a_cycle_is_no_victim()
     {
-        var (first, second, behind) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));
+        var first = await HoldAsync(Locks.Mutex("a"));
+        var second = await HoldAsync(OtherLocks.Mutex("b"));
+        var behind = await HoldAsync(Locks.Mutex("c"));
 
-        var victims = await VictimsAsync(FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("a")), FinishAsync(behind, Locks.Mutex("a")));
+        var victims = await VictimsAsync(
+            FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("a")), FinishAsync(behind, Locks.Mutex("a")));
 
         victims.ShouldHaveSingleItem().Cycle.SelectMany(wait => wait.Holds).ShouldBe(["a", "b"], ignoreOrder: true);
     }
@@ -57,7 +61,9 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [TimedFact]
     public async Task A_chain_that_ends_at_a_working_holder_is_no_deadlock()
     {
-        var (first, second, working) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));
+        var first = await HoldAsync(Locks.Mutex("a"));
+        var second = await HoldAsync(OtherLocks.Mutex("b"));
+        var working = await HoldAsync(Locks.Mutex("c"));
         Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("c"))];
 
         await PassSeveralSearchesAsync();
@@ -94,7 +100,8 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [TimedFact]
     public async Task Each_part_of_a_lease_of_several_locks_is_held()
     {
-        var (both, other) = (await HoldAsync(Locks.AllOf("a", "b")), await HoldAsync(OtherLocks.Mutex("c")));
+        var both = await HoldAsync(Locks.AllOf("a", "b"));
+        var other = await HoldAsync(OtherLocks.Mutex("c"));
 
         (await VictimsAsync(FinishAsync(both, Locks.Mutex("c")), FinishAsync(other, OtherLocks.Mutex("b")))).ShouldHaveSingleItem();
     }
@@ -102,7 +109,8 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [TimedFact]
     public async Task Tasks_that_wait_for_the_locks_of_the_flow_that_started_them_are_no_deadlock()
     {
-        var (a, b) = (await Locks.Mutex("a").AcquireAsync(LongWait), await Locks.Mutex("b").AcquireAsync(LongWait));
+        var a = await Locks.Mutex("a").AcquireAsync(LongWait);
+        var b = await Locks.Mutex("b").AcquireAsync(LongWait);
         Task<bool> WorkAsync(string name) => Locks.Mutex(name).TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         var tasks = Task.WhenAll(WorkAsync("a"), WorkAsync("b"), WorkAsync("a"));
 

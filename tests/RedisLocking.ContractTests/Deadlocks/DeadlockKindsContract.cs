@@ -15,7 +15,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [InlineData(HeldAs.Writer, HeldAs.Writer)]
     public async Task The_youngest_wait_is_the_victim_and_is_told_the_cycle(HeldAs held, HeldAs wanted)
     {
-        var (older, younger) = (await HoldAsync(Locks.Lock(held, "a")), await HoldAsync(OtherLocks.Lock(held, "b")));
+        var older = await HoldAsync(Locks.Lock(held, "a"));
+        var younger = await HoldAsync(OtherLocks.Lock(held, "b"));
         var first = FinishAsync(older, Locks.Lock(wanted, "b", new LeaseOptions { Owner = "billing" }));
         await ListedAsync(1);
 
@@ -31,7 +32,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     public async Task An_administrator_sees_who_waits_for_whom_until_the_wait_ends()
     {
         const string odd = "a \"b\" {c} \\ ü 😀";
-        var (waiting, working) = (await HoldAsync(Locks.Mutex(odd)), await HoldAsync(OtherLocks.Mutex("b")));
+        var waiting = await HoldAsync(Locks.Mutex(odd));
+        var working = await HoldAsync(OtherLocks.Mutex("b"));
         var finished = FinishAsync(waiting, Locks.Mutex("b", new LeaseOptions { Owner = odd }));
 
         var wait = (await ListedAsync(1))[0];
@@ -48,7 +50,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task A_reader_behind_a_queued_writer_waits_for_the_readers_that_hold_the_lock()
     {
-        var (reading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.Mutex("a")));
+        var reading = await HoldAsync(Locks.ReadLock("catalog"));
+        var other = await HoldAsync(OtherLocks.Mutex("a"));
         var writer = Locks.WriteLock("catalog").TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         await PassUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
 
@@ -59,7 +62,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task A_semaphore_deadlocks_only_when_all_of_its_holders_wait()
     {
-        var (first, second) = (await HoldAsync(Locks.Semaphore("smtp", 2)), await HoldAsync(Locks.Semaphore("smtp", 2)));
+        var first = await HoldAsync(Locks.Semaphore("smtp", 2));
+        var second = await HoldAsync(Locks.Semaphore("smtp", 2));
         var other = await HoldAsync(OtherLocks.Mutex("a"));
         Task<LockDeadlockException?>[] earlier = [FinishAsync(first, Locks.Mutex("a")), FinishAsync(other, OtherLocks.Semaphore("smtp", 2))];
         await ListedAsync(2);
@@ -96,7 +100,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task An_upgrade_waits_for_the_other_readers_and_not_for_itself()
     {
-        var (upgrading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.ReadLock("catalog")));
+        var upgrading = await HoldAsync(Locks.ReadLock("catalog"));
+        var other = await HoldAsync(OtherLocks.ReadLock("catalog"));
         var upgrade = upgrading.Start(() => upgrading.Lease.TryUpgradeAsync(LongWait));
         await ListedAsync(1);
 
@@ -109,7 +114,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task An_upgrade_that_is_the_victim_stays_a_reader()
     {
-        var (upgrading, other) = (await HoldAsync(Locks.AllOf(Locks.ReadLock("catalog"), Locks.Mutex("a"))), await HoldAsync(OtherLocks.ReadLock("catalog")));
+        var upgrading = await HoldAsync(Locks.AllOf(Locks.ReadLock("catalog"), Locks.Mutex("a")));
+        var other = await HoldAsync(OtherLocks.ReadLock("catalog"));
         var first = FinishAsync(other, OtherLocks.Mutex("a"));
         await ListedAsync(1);
 
@@ -132,7 +138,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task A_caller_that_has_some_of_several_locks_gives_them_back_as_the_victim()
     {
-        var (working, other) = (await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(OtherLocks.Mutex("c")));
+        var working = await HoldAsync(OtherLocks.Mutex("b"));
+        var other = await HoldAsync(OtherLocks.Mutex("c"));
         var all = Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).AsTask();
         (await ListedAsync(1))[0].Holds.ShouldBe(["a"]);
         var second = FinishAsync(other, OtherLocks.Mutex("a"));
@@ -148,7 +155,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task A_caller_that_waits_for_the_last_of_a_hundred_locks_holds_all_others()
     {
-        var (waiting, working) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("lock:99")));
+        var waiting = await HoldAsync(Locks.Mutex("a"));
+        var working = await HoldAsync(OtherLocks.Mutex("lock:99"));
         var finished = FinishAsync(waiting, Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]));
 
         (await ListedAsync(1))[0].Holds.Count.ShouldBe(100);
@@ -161,7 +169,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     public async Task Locks_of_a_session_take_part_and_the_session_stays_open()
     {
         await using var session = await Locks.OpenSessionAsync();
-        var (inSession, other) = (await HoldAsync(session.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var inSession = await HoldAsync(session.Mutex("a"));
+        var other = await HoldAsync(OtherLocks.Mutex("b"));
         var first = FinishAsync(other, OtherLocks.Mutex("a"));
         await ListedAsync(1);
 

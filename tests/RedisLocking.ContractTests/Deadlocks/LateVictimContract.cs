@@ -9,7 +9,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [TimedFact]
     public async Task A_flow_whose_lease_is_released_during_its_wait_is_no_victim()
     {
-        var (passing, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var passing = await HoldAsync(Locks.Mutex("a"));
+        var other = await HoldAsync(OtherLocks.Mutex("b"));
         Task<LockDeadlockException?>[] waits = [FinishAsync(passing, Locks.Mutex("b")), FinishAsync(other, OtherLocks.Mutex("a"))];
         await PassUntilFoundAsync();
 
@@ -23,7 +24,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     public async Task A_reader_behind_a_writer_that_gives_up_is_no_victim()
     {
         using var givesUp = new CancellationTokenSource();
-        var (reading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.Mutex("a")));
+        var reading = await HoldAsync(Locks.ReadLock("catalog"));
+        var other = await HoldAsync(OtherLocks.Mutex("a"));
         var writer = Locks.WriteLock("catalog").TryRunAsync(LongWait, (_, _) => Task.CompletedTask, givesUp.Token);
         await PassUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
         Task<LockDeadlockException?>[] waits = [FinishAsync(reading, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog"))];
@@ -38,7 +40,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [TimedFact]
     public async Task A_caller_that_tries_and_backs_off_lets_the_other_one_finish()
     {
-        var (trying, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var trying = await HoldAsync(Locks.Mutex("a"));
+        var other = await HoldAsync(OtherLocks.Mutex("b"));
         var attempt = trying.Start(() => Locks.Mutex("b").TryAcquireAsync(TimeSpan.FromSeconds(3)));
         await PassSeveralSearchesAsync();
         var younger = FinishAsync(other, OtherLocks.Mutex("a"));
@@ -52,7 +55,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [TimedFact]
     public async Task The_victim_of_a_real_deadlock_is_the_wait_that_would_time_out_first()
     {
-        var (first, second) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var first = await HoldAsync(Locks.Mutex("a"));
+        var second = await HoldAsync(OtherLocks.Mutex("b"));
 
         var victims = await VictimsAsync(FinishAsync(first, Locks.Mutex("b"), TimeSpan.FromSeconds(10)), FinishAsync(second, OtherLocks.Mutex("a")));
 
@@ -71,7 +75,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [InlineData("a", "free")]
     public async Task A_wait_that_times_out_behind_a_cycle_is_told_that_cycle(params string[] names)
     {
-        var (first, second) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(Locks.Mutex("b")));
+        var first = await HoldAsync(Locks.Mutex("a"));
+        var second = await HoldAsync(Locks.Mutex("b"));
         var behind = await HoldAsync(Locks.Mutex("c"));
         Task<LockDeadlockException?>[] waits =
             [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, Locks.Mutex("a")), FinishAsync(behind, Locks.Mutex("b"))];
@@ -90,7 +95,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     public async Task A_wait_that_times_out_beside_a_cycle_gets_a_plain_conflict()
     {
         await using var busy = await HoldAsync(Locks.Semaphore("permits", 2));
-        var (first, second) = (await HoldAsync(Locks.AllOf(Locks.Mutex("a"), Locks.Semaphore("permits", 2))), await HoldAsync(Locks.Mutex("b")));
+        var first = await HoldAsync(Locks.AllOf(Locks.Mutex("a"), Locks.Semaphore("permits", 2)));
+        var second = await HoldAsync(Locks.Mutex("b"));
         Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, Locks.Mutex("a"))];
         await ListedAsync(2);
 
@@ -121,7 +127,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     {
         var start = await HoldAsync(Locks.AllOf("a", "b"));
         var back = isInOneProcess ? Locks : OtherLocks;
-        var (holders, bothHold) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var holders = 0;
+        var bothHold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var transfers = Task.WhenAll(
             TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(back, "b", "a"), TransferAsync(back, "b", "a"));
         await start.DisposeAsync();

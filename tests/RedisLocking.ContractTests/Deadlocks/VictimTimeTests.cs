@@ -14,12 +14,14 @@ public sealed class VictimTimeTests
     [InlineData(Timeout.Infinite, 30_000)]
     public async Task A_cycle_is_logged_after_a_second_and_gets_its_victim_when_it_is_due(int waitMilliseconds, int dueMilliseconds)
     {
-        var (time, wait) = (new ManualTime(), TimeSpan.FromMilliseconds(waitMilliseconds));
+        var time = new ManualTime();
+        var wait = TimeSpan.FromMilliseconds(waitMilliseconds);
         using var log = new RecordedLog(LogLevel.Warning);
         using var locks = new InMemoryLockProvider(new(), time, log);
         var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(wait));
         var second = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(wait));
-        var (older, younger) = (first.Start(() => locks.Mutex("b").AcquireAsync(wait)), second.Start(() => locks.Mutex("a").AcquireAsync(wait)));
+        var older = first.Start(() => locks.Mutex("b").AcquireAsync(wait));
+        var younger = second.Start(() => locks.Mutex("a").AcquireAsync(wait));
 
         time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.BecomesTrueAsync(() => log.Count("holds 'a' and waits for 'b'. The wait for lock 'a' will be aborted in") == 1, "the cycle is logged");

@@ -11,7 +11,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
 
         Should.Throw<ArgumentNullException>(() => Locks.Attach(null!)).ParamName.ShouldBe("handle");
-        foreach (var broken in new[] { "a", "AAAA", "document", handle.Value[1..], handle.Value[..^1], handle.Value[..^4], handle.Value[..8], handle.Value + "AAAA", handle.Value + handle.Value })
+        string[] invalidHandles =
+        [
+            "a", "AAAA", "document", handle.Value[1..], handle.Value[..^1], handle.Value[..^4], handle.Value[..8],
+            handle.Value + "AAAA", handle.Value + handle.Value,
+        ];
+        foreach (var broken in invalidHandles)
         {
             var refused = Should.Throw<ArgumentException>(() => Locks.Attach(new LeaseHandle(broken)));
             refused.ParamName.ShouldBe("handle");

@@ -13,7 +13,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var last = default(FencingToken);
         for (var round = 0; round < 3; round++)
         {
-            var handle = await Locks.Lock(kind, "document:42", new LeaseOptions { Ttl = LongTtl, Owner = "job-7" }).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+            var handle = await Locks.Lock(kind, "document:42", new LeaseOptions { Ttl = LongTtl, Owner = "job-7" })
+                .TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
             var detached = OtherLocks.Attach(handle.ShouldNotBeNull());
 
             detached.Name.ShouldBe(new LockName("document:42"));
@@ -72,5 +73,6 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Fact]
     public async Task A_negative_wait_for_a_handle_is_refused() =>
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromSeconds(-2)))).Message.ShouldContain("0 or more");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromSeconds(-2))))
+            .Message.ShouldContain("0 or more");
 }

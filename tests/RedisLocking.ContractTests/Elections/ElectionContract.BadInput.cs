@@ -23,7 +23,8 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task A_value_that_is_too_long_or_no_Unicode_is_refused_before_anything_is_asked()
     {
-        (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync(LongestValue + "x").WithPatience())).Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
+        (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync(LongestValue + "x").WithPatience()))
+            .Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
         (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync("a\uD800").WithPatience())).Message.ShouldContain("index 1");
         (await Should.ThrowAsync<ArgumentNullException>(() => Locks.Election("billing").CampaignAsync(null!).WithPatience())).ParamName.ShouldBe("value");
         (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
@@ -38,7 +39,8 @@ public abstract partial class ElectionContract<TFixture>
     {
         var candidate = Locks.Election("billing");
         await using var leadership = await candidate.CampaignAsync("a").WithPatience();
-        (await Should.ThrowAsync<InvalidOperationException>(() => candidate.CampaignAsync("b").WithPatience())).Message.ShouldContain("already leads election 'billing'");
+        (await Should.ThrowAsync<InvalidOperationException>(() => candidate.CampaignAsync("b").WithPatience()))
+            .Message.ShouldContain("already leads election 'billing'");
 
         using var giveUp = new CancellationTokenSource();
         var waiting = OtherLocks.Election("billing");
@@ -53,7 +55,8 @@ public abstract partial class ElectionContract<TFixture>
     {
         var candidate = Locks.Election("billing");
 
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => candidate.TryCampaignAsync("a", TimeSpan.FromMilliseconds(-2)).WithPatience())).Message.ShouldContain("must be 0 or more, or Timeout.InfiniteTimeSpan");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => candidate.TryCampaignAsync("a", TimeSpan.FromMilliseconds(-2)).WithPatience()))
+            .Message.ShouldContain("must be 0 or more, or Timeout.InfiniteTimeSpan");
         await using var leadership = (await candidate.TryCampaignAsync("a", Timeout.InfiniteTimeSpan).WithPatience()).ShouldNotBeNull();
     }
 
@@ -82,7 +85,8 @@ public abstract partial class ElectionContract<TFixture>
                 () => new Observer(election).Ended.WithPatience(),
             })
             {
-                (await Should.ThrowAsync<LockUnavailableException>(use)).Message.ShouldContain("'billing' is held as a mutex and was asked for as an election: a name stands for one kind of lock");
+                (await Should.ThrowAsync<LockUnavailableException>(use))
+                    .Message.ShouldContain("'billing' is held as a mutex and was asked for as an election: a name stands for one kind of lock");
             }
         }
     }
@@ -94,10 +98,14 @@ public abstract partial class ElectionContract<TFixture>
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("billing").TryAcquireAsync().WithPatience())).Message.ShouldContain("is held as an election and was asked for as a mutex");
-            (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("billing").AcquireAsync(LongWait).WithPatience())).Message.ShouldContain("is held as an election");
-            (await Should.ThrowAsync<LockUnavailableException>(() => locks.WriteLock("billing").TryAcquireAsync().WithPatience())).Message.ShouldContain("is held as an election and was asked for as a readers-writer lock");
-            (await Should.ThrowAsync<LockUnavailableException>(() => locks.Semaphore("billing", 3).TryAcquireAsync().WithPatience())).Message.ShouldContain("is held as an election and was asked for as a semaphore");
+            (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("billing").TryAcquireAsync().WithPatience()))
+                .Message.ShouldContain("is held as an election and was asked for as a mutex");
+            (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("billing").AcquireAsync(LongWait).WithPatience()))
+                .Message.ShouldContain("is held as an election");
+            (await Should.ThrowAsync<LockUnavailableException>(() => locks.WriteLock("billing").TryAcquireAsync().WithPatience()))
+                .Message.ShouldContain("is held as an election and was asked for as a readers-writer lock");
+            (await Should.ThrowAsync<LockUnavailableException>(() => locks.Semaphore("billing", 3).TryAcquireAsync().WithPatience()))
+                .Message.ShouldContain("is held as an election and was asked for as a semaphore");
         }
 
         leadership.ThrowIfLost();

@@ -24,7 +24,8 @@ public abstract partial class ElectionContract<TFixture>
         var handle = await (await Locks.Election("billing").CampaignAsync("a").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
         var leadership = Leadership(OtherLocks, handle);
 
-        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(LongestValue + "x").WithPatience())).Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
+        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(LongestValue + "x").WithPatience()))
+            .Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
         (await Should.ThrowAsync<ArgumentNullException>(() => leadership.ProclaimAsync(null!).WithPatience())).ParamName.ShouldBe("value");
         (await leadership.ProclaimAsync(LongestValue).WithPatience()).ShouldBeTrue();
         (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe(LongestValue);

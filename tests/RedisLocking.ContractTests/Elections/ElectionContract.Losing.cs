@@ -36,7 +36,8 @@ public abstract partial class ElectionContract<TFixture>
     [TimedFact]
     public async Task A_leadership_that_came_to_its_longest_hold_is_over()
     {
-        await using var leadership = await Locks.Election("billing", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) }).CampaignAsync("server-1").WithPatience();
+        await using var leadership = await Locks.Election("billing", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) })
+            .CampaignAsync("server-1").WithPatience();
 
         await Provider.PassAsync(TimeSpan.FromSeconds(2.2));
 

@@ -23,7 +23,8 @@ internal sealed class Observer : IAsyncDisposable
     public LeaderInfo? Last => Told is [.., var last] ? last.Leader : null;
 
     /// <summary>Gets the token of each new leader.</summary>
-    public IReadOnlyList<FencingToken> Tokens => [.. Told.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
+    public IReadOnlyList<FencingToken> Tokens =>
+        [.. Told.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
 
     /// <summary>Gets the values in the order in which they were received, with "-" for no leader.</summary>
     public string Values => string.Join(' ', Told.Select(change => change.Leader?.Value ?? "-"));

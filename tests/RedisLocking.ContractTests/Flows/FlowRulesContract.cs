@@ -5,7 +5,8 @@ namespace RedisLocking.ContractTests.Flows;
 
 /// <summary>Tests the rules that reject a request because of the locks that its async flow has acquired.</summary>
 public abstract class FlowRulesContract<TFixture>(TFixture fixture)
-    : ProviderContract(fixture, new DeadlockOptions { Recursion = LockRuleAction.Refuse, Order = ["user:", "order:", "user:archive:"] }), IClassFixture<TFixture>
+    : ProviderContract(fixture, new DeadlockOptions { Recursion = LockRuleAction.Refuse, Order = ["user:", "order:", "user:archive:"] }),
+        IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
     [Fact]

@@ -32,20 +32,26 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     [Fact]
     public Task What_the_flow_calls_and_what_branches_off_of_it_is_refused_too() =>
         Locks.Mutex("order:42").RunAsync((_, ct) => Task.Run(
-            async () => ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithPatience())), ct)).WithPatience();
+            async () =>
+                ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(
+                    () => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithPatience())), ct)).WithPatience();
 
     [Fact]
     public Task An_outer_lock_of_the_flow_is_refused_too() =>
         Locks.Mutex("order:42").RunAsync((_, ct) => Locks.Mutex("stock:7").RunAsync(
-            async (_, _) => ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())), ct)).WithPatience();
+            async (_, _) =>
+                ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())), ct))
+                    .WithPatience();
 
     [Fact]
     public async Task One_of_several_locks_is_refused_wherever_it_stands()
     {
         await Locks.AllOf("stock:7", "order:42").RunAsync(async (_, ct) =>
-            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience()))).WithPatience();
+            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())))
+                .WithPatience();
         await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
-            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithPatience()))).WithPatience();
+            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(
+                () => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithPatience()))).WithPatience();
 
         await using var free = await Locks.AllOf("stock:7", "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
     }

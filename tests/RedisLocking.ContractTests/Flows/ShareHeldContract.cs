@@ -64,7 +64,8 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     [Fact]
     public async Task The_holder_of_another_flow_is_not_shared()
     {
-        var (entered, done) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var entered = new TaskCompletionSource();
+        var done = new TaskCompletionSource();
         var holding = Locks.Mutex("order:42", Shared).RunAsync((_, _) =>
         {
             entered.SetResult();
@@ -84,7 +85,8 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         var sharing = Locks.AllOf(Locks.Mutex("a", Shared), Locks.Mutex("b", Shared));
 
         await Should.ThrowAsync<LockHeldByFlowException>(() =>
-            Locks.Mutex("a").RunAsync((_, stop) => sharing.RunAsync((_, stopInner) => Locks.Mutex("a").RunAsync(NothingAsync, stopInner), stop)).WithPatience());
+            Locks.Mutex("a")
+                .RunAsync((_, stop) => sharing.RunAsync((_, stopInner) => Locks.Mutex("a").RunAsync(NothingAsync, stopInner), stop)).WithPatience());
     }
 
     [Fact]
@@ -171,7 +173,8 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     {
         var throttled = Locks.Mutex("order:42", Shared with { MinHold = TimeSpan.FromMinutes(1) });
 
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").RunAsync((_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience());
+        var refused = await Should.ThrowAsync<LockHeldByFlowException>(
+            () => Locks.Mutex("order:42").RunAsync((_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience());
 
         refused.Message.ShouldContain("MinHold of 00:01:00");
         await throttled.RunAsync(LongWait, (_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience();

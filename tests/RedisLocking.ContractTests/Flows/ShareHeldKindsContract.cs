@@ -43,7 +43,8 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     {
         var mails = Locks.Semaphore("mails", 3, Shared);
 
-        var seen = await mails.RunAsync((_, stop) => mails.RunAsync((_, stopInner) => Administration.FindAsync("mails", stopInner).AsTask(), stop)).WithPatience();
+        var seen = await mails.RunAsync(
+            (_, stop) => mails.RunAsync((_, stopInner) => Administration.FindAsync("mails", stopInner).AsTask(), stop)).WithPatience();
 
         seen.ShouldNotBeNull().HolderCount.ShouldBe(1);
     }
@@ -76,7 +77,8 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
 
         await order.RunAsync(async (outer, stop) =>
         {
-            await Should.ThrowAsync<InvalidOperationException>(() => order.RunAsync((inner, stopInner) => inner.DetachAsync(cancellationToken: stopInner).AsTask(), stop));
+            await Should.ThrowAsync<InvalidOperationException>(
+                () => order.RunAsync((inner, stopInner) => inner.DetachAsync(cancellationToken: stopInner).AsTask(), stop));
             await Should.ThrowAsync<LockHeldByFlowException>(() => order.TryAcquireDetachedAsync(TimeSpan.Zero, stop).AsTask());
             outer.ThrowIfLost();
         }).WithPatience();
@@ -92,7 +94,8 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
             await using var shared = await catalog.AcquireAsync(TimeSpan.Zero, stop);
 
             Should.NotThrow(() => (shared.IsHeld(), Lifetime.Of(shared)));
-            (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, stop).AsTask())).Message.ShouldContain("shared with an outer call");
+            (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, stop).AsTask()))
+                .Message.ShouldContain("shared with an outer call");
         }).WithPatience();
     }
 

@@ -30,7 +30,8 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         for (var day = 0; day < 10; day++)
         {
-            var (occurrence, runs) = (Monday.AddDays(day), 0);
+            var occurrence = Monday.AddDays(day);
+            var runs = 0;
 
             var outcomes = await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(
                 () => (caller % 2 == 0 ? Job : OtherJob).RunOnceAsync(occurrence, (_, _) => Task.FromResult(Interlocked.Increment(ref runs)))))).WithPatience();
@@ -129,7 +130,8 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     public async Task The_current_time_and_a_default_are_refused_as_an_occurrence()
     {
         foreach (var occurrence in new[] { Monday.AddMilliseconds(1), default })
-            (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(occurrence, MustNotRun))).Message.ShouldContain("the time at which the work was due, in whole seconds");
+            (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(occurrence, MustNotRun)))
+                .Message.ShouldContain("the time at which the work was due, in whole seconds");
     }
 
     [Fact]
@@ -137,7 +139,8 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         var now = DateTimeOffset.FromUnixTimeSeconds((await Job.GetStatusAsync().WithPatience()).Now.ToUnixTimeSeconds());
 
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(now.AddHours(1), MustNotRun))).Message.ShouldContain("at most 10 minutes ahead");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(now.AddHours(1), MustNotRun)))
+            .Message.ShouldContain("at most 10 minutes ahead");
 
         (await OtherJob.RunOnceAsync(now.AddMinutes(9), Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
     }
@@ -148,14 +151,16 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { MaxAttempts = 0 })).Message.ShouldContain("1 or more");
         Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { Wait = TimeSpan.FromSeconds(-1) })).Message.ShouldContain("0 or more");
         Should.Throw<ArgumentException>(() => new JobScheduler("shop") { Schedule = "a\nb" }).Message.ShouldContain("without control characters");
-        Should.Throw<ArgumentException>(() => Locks.Job("report", new() { Lease = new() { ShareHeld = true } })).Message.ShouldContain("would not exclude each other");
+        Should.Throw<ArgumentException>(() => Locks.Job("report", new() { Lease = new() { ShareHeld = true } }))
+            .Message.ShouldContain("would not exclude each other");
     }
 
     private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
 
     private static Task Fail(JobRun run, CancellationToken cancellationToken) => throw new IOException("The database is unavailable.");
 
-    private static Task MustNotRun(JobRun run, CancellationToken cancellationToken) => throw new InvalidOperationException($"The work ran for {run.Occurrence:u}.");
+    private static Task MustNotRun(JobRun run, CancellationToken cancellationToken) =>
+        throw new InvalidOperationException($"The work ran for {run.Occurrence:u}.");
 
     /// <summary>Starts a run that ignores its cancellation token and continues until the test completes it.</summary>
     private static async Task<(JobRun Run, TaskCompletionSource End, Task<JobOutcome> Call)> StartAsync(IDistributedJob job, DateTimeOffset occurrence)

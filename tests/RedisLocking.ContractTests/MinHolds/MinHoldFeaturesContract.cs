@@ -117,7 +117,8 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     [OfferedKinds]
     public async Task An_administrator_sees_who_released_it_and_can_end_the_rest(HeldAs kind)
     {
-        await Locks.Lock(kind, "report", AnHour with { Owner = "night shift", MaxHold = TimeSpan.FromMinutes(1) }).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await Locks.Lock(kind, "report", AnHour with { Owner = "night shift", MaxHold = TimeSpan.FromMinutes(1) })
+            .RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
         var rest = (await OtherAdministration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
         (rest.Owner, rest.ProcessId).ShouldBe(("night shift", Environment.ProcessId));

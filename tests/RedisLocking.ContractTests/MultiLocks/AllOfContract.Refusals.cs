@@ -8,7 +8,8 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public void No_lock_at_all_is_refused()
     {
-        Should.Throw<ArgumentException>(() => Locks.AllOf((IReadOnlyList<IDistributedLock>)[])).Message.ShouldContain("AllOf takes 1 to 1,000 locks; 0 were passed.");
+        Should.Throw<ArgumentException>(() => Locks.AllOf((IReadOnlyList<IDistributedLock>)[]))
+            .Message.ShouldContain("AllOf takes 1 to 1,000 locks; 0 were passed.");
         Should.Throw<ArgumentNullException>(() => Locks.AllOf((IReadOnlyList<IDistributedLock>)null!)).ParamName.ShouldBe("locks");
         Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), null!)).Message.ShouldContain("null");
     }
@@ -39,7 +40,8 @@ public abstract partial class AllOfContract<TFixture>
         using var others = new InMemoryLockProvider();
 
         Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), others.Mutex("b"))).Message.ShouldContain("Lock 'b' belongs to another provider");
-        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), others.AllOf("b", "c"))).Message.ShouldContain("Lock 'b' belongs to another provider");
+        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), others.AllOf("b", "c")))
+            .Message.ShouldContain("Lock 'b' belongs to another provider");
     }
 
     [Fact]
@@ -50,5 +52,6 @@ public abstract partial class AllOfContract<TFixture>
         refused.ParamName.ShouldBe("wait");
     }
 
-    private static LockName[] Many(int count) => [.. Enumerable.Range(0, count).Select(number => new LockName("many:" + number.ToString(CultureInfo.InvariantCulture)))];
+    private static LockName[] Many(int count) =>
+        [.. Enumerable.Range(0, count).Select(number => new LockName("many:" + number.ToString(CultureInfo.InvariantCulture)))];
 }

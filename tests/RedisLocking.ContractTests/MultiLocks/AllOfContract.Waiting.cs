@@ -79,7 +79,8 @@ public abstract partial class AllOfContract<TFixture>
     {
         var cancelled = new CancellationToken(canceled: true);
 
-        await Should.ThrowAsync<OperationCanceledException>(() => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), cancelled).WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(
+            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), cancelled).WithPatience());
 
         await Provider.ShouldBeFreeAsync(["a", "b"]);
     }

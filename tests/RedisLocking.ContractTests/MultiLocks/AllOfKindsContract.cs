@@ -10,7 +10,8 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     [Fact]
     public async Task Locks_of_all_kinds_are_taken_together()
     {
-        await using (await Locks.AllOf(Locks.ReadLock("catalog"), Locks.WriteLock("prices"), Locks.Semaphore("smtp", 2), Locks.Mutex("order:42")).AcquireAsync(TimeSpan.Zero).WithPatience())
+        await using (await Locks.AllOf(Locks.ReadLock("catalog"), Locks.WriteLock("prices"), Locks.Semaphore("smtp", 2), Locks.Mutex("order:42"))
+            .AcquireAsync(TimeSpan.Zero).WithPatience())
         {
             await using var reader = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
             await using var permit = await OtherLocks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -53,7 +53,8 @@ public abstract partial class MutexContract<TFixture>
     [TimedFact]
     public async Task Work_returns_its_result_and_may_wait_for_the_lock_in_each_form()
     {
-        var (mine, other) = (Locks.Mutex("nightly-report"), OtherLocks.Mutex("nightly-report"));
+        var mine = Locks.Mutex("nightly-report");
+        var other = OtherLocks.Mutex("nightly-report");
         (await mine.RunAsync((_, _) => Task.FromResult(42)).WithPatience()).ShouldBe(42);
 
         var holder = await mine.AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -61,7 +62,8 @@ public abstract partial class MutexContract<TFixture>
         var tooLate = other.TryRunAsync(ShortWait, (_, _) => Task.CompletedTask);
         await Provider.PassAsync(ShortWait);
         (await tooLate.WithPatience()).ShouldBeFalse();
-        var (result, ran) = (other.RunAsync(LongWait, (_, _) => Task.FromResult("done")), other.TryRunAsync(LongWait, (_, _) => Task.CompletedTask));
+        var result = other.RunAsync(LongWait, (_, _) => Task.FromResult("done"));
+        var ran = other.TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         await holder.DisposeAsync();
 
         (await result.WithPatience()).ShouldBe("done");
@@ -73,7 +75,8 @@ public abstract partial class MutexContract<TFixture>
     {
         var mutex = Locks.Mutex("nightly-report");
 
-        var thrown = await Should.ThrowAsync<InvalidDataException>(() => mutex.RunAsync((_, _) => throw new InvalidDataException("of the work")).WithPatience());
+        var thrown = await Should.ThrowAsync<InvalidDataException>(
+            () => mutex.RunAsync((_, _) => throw new InvalidDataException("of the work")).WithPatience());
 
         thrown.Message.ShouldBe("of the work");
         await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -18,8 +18,8 @@ public sealed class QuorumFixture : ProviderFixture
     public override Type ProviderType => typeof(RedisQuorumLockProvider);
 
     public override bool Offers(Type contract) =>
-        contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>) || contract == typeof(DeadlockContract<>)
-        || contract == typeof(MinHoldContract<>) || contract == typeof(ShareHeldContract<>);
+        contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>)
+            || contract == typeof(DeadlockContract<>) || contract == typeof(MinHoldContract<>) || contract == typeof(ShareHeldContract<>);
 
     public override IReadOnlyList<HeldAs> Kinds => [HeldAs.Mutex];
 

@@ -57,7 +57,9 @@ public class RedisFixture : ProviderFixture
 
             // In a Cluster, a client can be subscribed on two nodes.
             await Eventually.BecomesTrueAsync(
-                async () => (await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", $"{options.KeyPrefix}:wake:forced")))).Sum(reply => reply.Items[1].Number) >= 2,
+                async () =>
+                    (await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", $"{options.KeyPrefix}:wake:forced"))))
+                        .Sum(reply => reply.Items[1].Number) >= 2,
                 "both are subscribed to forced releases");
         }
 

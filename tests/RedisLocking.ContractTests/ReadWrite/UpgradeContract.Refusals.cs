@@ -9,12 +9,14 @@ public abstract partial class UpgradeContract<TFixture>
     {
         await using (var writer = await WriteAsync(Locks))
         {
-            (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithPatience())).Message.ShouldContain("'catalog' is already a write lease");
+            (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithPatience()))
+                .Message.ShouldContain("'catalog' is already a write lease");
             writer.ThrowIfLost();
         }
 
         await using var reader = await ReadAsync(Locks);
-        (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithPatience())).Message.ShouldContain("'catalog' is already a read lease");
+        (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithPatience()))
+            .Message.ShouldContain("'catalog' is already a read lease");
         reader.ThrowIfLost();
     }
 
@@ -26,8 +28,10 @@ public abstract partial class UpgradeContract<TFixture>
 
         foreach (var lease in new[] { mutex, permit })
         {
-            (await Should.ThrowAsync<InvalidOperationException>(() => lease.UpgradeAsync(LongWait).WithPatience())).Message.ShouldContain($"'{lease.Name}' cannot be upgraded");
-            (await Should.ThrowAsync<InvalidOperationException>(() => lease.DowngradeAsync().WithPatience())).Message.ShouldContain($"'{lease.Name}' cannot be downgraded");
+            (await Should.ThrowAsync<InvalidOperationException>(() => lease.UpgradeAsync(LongWait).WithPatience()))
+                .Message.ShouldContain($"'{lease.Name}' cannot be upgraded");
+            (await Should.ThrowAsync<InvalidOperationException>(() => lease.DowngradeAsync().WithPatience()))
+                .Message.ShouldContain($"'{lease.Name}' cannot be downgraded");
             lease.ThrowIfLost();
         }
     }

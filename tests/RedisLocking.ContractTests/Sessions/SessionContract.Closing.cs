@@ -8,7 +8,8 @@ public abstract partial class SessionContract<TFixture>
     public async Task Closing_releases_every_lease_and_tells_its_holder()
     {
         var session = await OpenAsync();
-        var leases = await Task.WhenAll(Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+        var leases = await Task.WhenAll(
+            Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
         var told = leases[0].Lost;
 
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();

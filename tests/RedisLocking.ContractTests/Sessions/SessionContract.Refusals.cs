@@ -7,7 +7,8 @@ public abstract partial class SessionContract<TFixture>
     [Fact]
     public async Task A_TTL_out_of_its_range_is_refused()
     {
-        foreach (var ttl in new[] { TimeSpan.Zero, LeaseOptions.MinTtl - TimeSpan.FromTicks(1), LeaseOptions.MaxTtl + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan })
+        foreach (var ttl in
+            new[] { TimeSpan.Zero, LeaseOptions.MinTtl - TimeSpan.FromTicks(1), LeaseOptions.MaxTtl + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan })
             (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Locks.OpenSessionAsync(ttl))).ParamName.ShouldBe("ttl");
     }
 
@@ -39,7 +40,8 @@ public abstract partial class SessionContract<TFixture>
     {
         await using var session = await OpenAsync();
 
-        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), session.Mutex("b"))).Message.ShouldContain("Lock 'b' belongs to another provider or session");
+        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), session.Mutex("b")))
+            .Message.ShouldContain("Lock 'b' belongs to another provider or session");
         Should.Throw<ArgumentException>(() => Locks.AllOf(session.Mutex("a"))).Message.ShouldContain("Lock 'a'");
     }
 

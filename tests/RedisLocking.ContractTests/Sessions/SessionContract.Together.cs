@@ -48,7 +48,8 @@ public abstract partial class SessionContract<TFixture>
         await using var session = await OpenAsync();
         await using var other = await OpenAsync();
 
-        Should.Throw<ArgumentException>(() => session.AllOf(session.Mutex("a"), Locks.Mutex("b"))).Message.ShouldContain("Lock 'b' belongs to another provider or session");
+        Should.Throw<ArgumentException>(() => session.AllOf(session.Mutex("a"), Locks.Mutex("b")))
+            .Message.ShouldContain("Lock 'b' belongs to another provider or session");
         Should.Throw<ArgumentException>(() => session.AllOf(other.Mutex("a"))).Message.ShouldContain("Lock 'a'");
     }
 

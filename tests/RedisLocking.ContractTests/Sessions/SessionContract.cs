@@ -73,7 +73,8 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     public async Task A_session_holds_many_locks_and_each_is_released_alone()
     {
         await using var session = await OpenAsync();
-        var leases = await Task.WhenAll(Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+        var leases = await Task.WhenAll(
+            Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
 
         (await leases[7].ReleaseAsync().WithPatience()).ShouldBeTrue();
 

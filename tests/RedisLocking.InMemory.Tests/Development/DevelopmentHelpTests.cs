@@ -37,7 +37,8 @@ public sealed class DevelopmentHelpTests : IDisposable
         }
 
         var hint = _warnings.Lines.ShouldHaveSingleItem();
-        hint.ShouldStartWith("Deadlock hint: locks 'stock:7' and 'order:42' are acquired in opposite orders. 'order:42' is requested while 'stock:7' is held at ");
+        hint.ShouldStartWith(
+            "Deadlock hint: locks 'stock:7' and 'order:42' are acquired in opposite orders. 'order:42' is requested while 'stock:7' is held at ");
         hint.ShouldMatch(@"at .*\.StockThenOrderAsync \(.*\), and the reverse occurs at .*\.OrderThenStockAsync \(");
     }
 
@@ -66,7 +67,8 @@ public sealed class DevelopmentHelpTests : IDisposable
     public async Task Any_number_of_names_is_watched_and_the_hints_go_on()
     {
         for (var number = 0; number < 3000; number++)
-            await _locks.Mutex("outer").RunAsync(Wait, (_, _) => _locks.Mutex("inner:" + number.ToString(CultureInfo.InvariantCulture)).RunAsync(Wait, Nothing));
+            await _locks.Mutex("outer")
+                .RunAsync(Wait, (_, _) => _locks.Mutex("inner:" + number.ToString(CultureInfo.InvariantCulture)).RunAsync(Wait, Nothing));
 
         await OrderThenStockAsync();
         await StockThenOrderAsync();
@@ -81,7 +83,8 @@ public sealed class DevelopmentHelpTests : IDisposable
 
         await locks.Mutex("a").RunAsync(Wait, (_, _) => locks.Mutex("b").RunAsync(Wait, Nothing));
         await locks.Mutex("b").RunAsync(Wait, (_, _) => locks.Mutex("a").RunAsync(Wait, Nothing));
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(() => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(Nothing)).WithPatience());
+        var refused = await Should.ThrowAsync<LockHeldByFlowException>(
+            () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(Nothing)).WithPatience());
 
         refused.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself.");
         _warnings.Lines.ShouldBeEmpty();

@@ -18,7 +18,8 @@ public sealed class DevelopmentHostTests
     public void DevelopmentHelp_IsOnInDevelopmentUnlessTheApplicationSaysOtherwise(string environment, bool? said, bool on)
     {
         var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
-        builder.Services.AddInMemoryLocking(options => options.DevelopmentHelp = said).AddKeyedInMemoryLocking("other", options => options.DevelopmentHelp = said);
+        builder.Services.AddInMemoryLocking(options => options.DevelopmentHelp = said)
+            .AddKeyedInMemoryLocking("other", options => options.DevelopmentHelp = said);
         using var host = builder.Build();
 
         var options = host.Services.GetRequiredService<IOptionsMonitor<InMemoryLockOptions>>();

@@ -10,7 +10,8 @@ public sealed class PlantedBugTests
 {
     private const string Folder = "tests/RedisLocking.Simulation.Tests/Bugs";
 
-    public static TheoryData<string> Patches => [.. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, Folder), "*.patch").Select(path => Path.GetFileName(path))];
+    public static TheoryData<string> Patches =>
+        [.. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, Folder), "*.patch").Select(path => Path.GetFileName(path))];
 
     [Theory]
     [MemberData(nameof(Patches))]
@@ -20,6 +21,7 @@ public sealed class PlantedBugTests
 
         files.ShouldNotBeEmpty();
         foreach (var lines in files.Select(file => file.Split("\ndiff ")[0].Split('\n')))
-            RepositoryRoot.Read(lines[0]).ShouldContain(string.Join('\n', lines[1..].Where(line => line is [' ' or '-', ..]).Select(line => line[1..])), Case.Sensitive);
+            RepositoryRoot.Read(lines[0])
+                .ShouldContain(string.Join('\n', lines[1..].Where(line => line is [' ' or '-', ..]).Select(line => line[1..])), Case.Sensitive);
     }
 }

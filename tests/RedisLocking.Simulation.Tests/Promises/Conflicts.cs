@@ -14,7 +14,8 @@ internal sealed class Conflicts(Run run)
 
     public void Check(Attempt refused)
     {
-        var (request, name) = (refused.Request, refused.Worker.Name);
+        var request = refused.Request;
+        var name = refused.Worker.Name;
 
         // If two readers upgrade, the second is rejected immediately.
         var limit = request.Upgraded is null ? refused.Began + request.Wait : run.Now;

@@ -115,7 +115,8 @@ internal sealed class Holders(Run run)
 
         var redis = known.Ends is { } ends ? $"keeps it until {ends.TotalMilliseconds:0} ms" : "no longer has it";
         throw new BrokenPromiseException(
-            $"a holder is told first: {tenure.Attempt.Worker.Name} relies on its lease until {lease.Hold.Until.TotalMilliseconds:0} ms, and Redis {redis}");
+            $"a holder is notified first: {tenure.Attempt.Worker.Name} relies on its lease "
+            + $"until {lease.Hold.Until.TotalMilliseconds:0} ms, and Redis {redis}");
     }
 
     // The holder's code might still be running, so only its release or the TTL is allowed to free the lock.

@@ -77,7 +77,8 @@ internal sealed class IdleWatch(Run run)
     private void CheckRoomIsUsed()
     {
         // Allow time for a release, its message, a poll, and two token requests, and the same again for a waiter that left in the meantime.
-        var (holders, waiters) = (run.Referee.OpenTenures, run.Referee.OpenAttempts);
+        var holders = run.Referee.OpenTenures;
+        var waiters = run.Referee.OpenAttempts;
         if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.AskEvery))
             throw new BrokenPromiseException(
                 $"room is used: {waiters.Count} workers have waited, with only {holders.Count} holders, since {_unusedSince?.TotalMilliseconds:0} ms");

@@ -20,8 +20,8 @@ internal sealed class KeptAnswers(Run run)
         if (run.History.Losses > 0)
             return;
         if (answer is null && Holders.Believes(tenure.Process, tenure.Parts[0]))
-            throw new BrokenPromiseException($"the holder of a key can answer: {worker} was rejected for {key}");
+            throw new BrokenPromiseException($"the holder of a key can respond: {worker} was rejected for {key}");
         if (answer is not null && !_first.TryAdd(key, answer) && _first[key] != answer)
-            throw new BrokenPromiseException($"a key has one answer: {worker} gave {answer} after {_first[key]}");
+            throw new BrokenPromiseException($"a key has one response: {worker} gave {answer} after {_first[key]}");
     }
 }

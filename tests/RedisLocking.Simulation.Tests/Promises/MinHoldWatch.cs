@@ -26,7 +26,8 @@ internal sealed class MinHoldWatch(Run run)
 
     private bool IsOver(Promise promise)
     {
-        var (id, released) = (promise.Hold.Id, LeaseIdText.Released(promise.Hold.Id));
+        var id = promise.Hold.Id;
+        var released = LeaseIdText.Released(promise.Hold.Id);
         if (run.Now >= promise.Ends || run.History.ForgottenAt(forgotten => forgotten == id || forgotten == released) is not null)
             return true;
 

@@ -116,7 +116,8 @@ internal sealed class Referee(Run run)
 
     private void End(Tenure tenure)
     {
-        (tenure.ReleasedAt, tenure.ReleasedAfter) = (run.Now, tenure.Process.RunningTime);
+        tenure.ReleasedAt = run.Now;
+        tenure.ReleasedAfter = tenure.Process.RunningTime;
         OpenTenures.Remove(tenure);
     }
 }

@@ -31,7 +31,9 @@ internal sealed class Tokens(Run run)
     {
         foreach (var (part, before) in tenure.Parts.Zip(tenure.Attempt.TokensBefore))
         {
-            var (name, token, shares) = (part.Name.Value, part.FencingToken.Value, tenure.Shares(part));
+            var name = part.Name.Value;
+            var token = part.FencingToken.Value;
+            var shares = tenure.Shares(part);
             var (ofAll, ofWriters) = _last.GetValueOrDefault(name);
             if (!_given.Add((name, token)))
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");

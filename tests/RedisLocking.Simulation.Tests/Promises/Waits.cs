@@ -72,7 +72,8 @@ internal sealed class Waits(Run run)
 
     private void Check(Attempt attempt)
     {
-        var (request, name) = (attempt.Request, attempt.Worker.Name);
+        var request = attempt.Request;
+        var name = attempt.Worker.Name;
 
         // AllOf and upgrades first wait for a pending call, or release what they have acquired.
         var isSimple = request is { Names.Length: 1, Upgraded: null };

@@ -19,7 +19,8 @@ internal sealed partial class Keyspace
 
     private static object[] Range(Member[] members, string[] words)
     {
-        var (first, last) = (Rank(words[1]), Rank(words[2]));
+        var first = Rank(words[1]);
+        var last = Rank(words[2]);
         first = Math.Max(first, 0);
         return Listed(members.Skip(first).Take(last - first + 1), withScores: words.Length > 3);
 
@@ -48,7 +49,8 @@ internal sealed partial class Keyspace
 
         long Add()
         {
-            var (onlyKnown, all) = (words[1] == "XX", members.ToList());
+            var onlyKnown = words[1] == "XX";
+            var all = members.ToList();
             foreach (var pair in words[(onlyKnown ? 2 : 1)..].Chunk(2))
             {
                 if (all.RemoveAll(member => member.Name == pair[1]) > 0 || !onlyKnown)

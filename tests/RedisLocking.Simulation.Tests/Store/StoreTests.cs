@@ -52,8 +52,12 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         public Pair(IDatabase database, RespConnection subscriber, Interpreter lua, string suffixes, int seed)
         {
-            (_subscriber, _suffixes, _dice, _trace) = (subscriber, suffixes.Split(' '), new Dice(seed), [$"seed {seed}"]);
-            var (keyspace, prefix) = (new Keyspace(this), $"kind{suffixes.Replace(' ', '-')}seed{seed}");
+            _subscriber = subscriber;
+            _suffixes = suffixes.Split(' ');
+            _dice = new Dice(seed);
+            _trace = [$"seed {seed}"];
+            var keyspace = new Keyspace(this);
+            var prefix = $"kind{suffixes.Replace(' ', '-')}seed{seed}";
             LockScripts scripts = suffixes == "" ? MutexScripts.All : PermitScripts.All;
             _real = new((script, keys, words) => database.ScriptEvaluateAsync(script, [.. keys], [.. words]), scripts, prefix);
             _simulated = new((script, keys, words) => Task.FromResult(Client.ToResult(lua.Run(keyspace, script, keys, words))), scripts, prefix);
@@ -81,7 +85,9 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         public async Task CallAndCompareAsync()
         {
-            var (call, ttl, either) = (_dice.OneOf<string>(Calls), _dice.Between(1, 6) * ScriptedLock.Unit, _dice.Chance(0.3));
+            var call = _dice.OneOf<string>(Calls);
+            var ttl = _dice.Between(1, 6) * ScriptedLock.Unit;
+            var either = _dice.Chance(0.3);
             var id = call is "acquire" or "join" ? NewId() : await KnownIdAsync();
             _trace.Add($"{call} {id}, TTL {ttl}, {either}");
             var trace = string.Join('\n', _trace);
@@ -118,7 +124,8 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         // Usually returns a holder or a waiter, because a call for any other ID changes nothing.
         private async Task<string> KnownIdAsync()
         {
-            var (holders, places) = (await _simulated.HoldersAsync(), await _simulated.PlacesAsync());
+            var holders = await _simulated.HoldersAsync();
+            var places = await _simulated.PlacesAsync();
             return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)),
                 .. places.Chunk(2).Take(4).Select(place => place[0]), .. _ids.TakeLast(2)]);
         }

@@ -23,8 +23,11 @@ internal sealed class Client
 
     public Client(Connection connection, bool hasNativeDelete)
     {
-        (_connection, _hasNativeDelete) = (connection, hasNativeDelete);
-        (Multiplexer, _database, _subscriber) = (Create<IConnectionMultiplexer>(), Create<IDatabase>(), Create<ISubscriber>());
+        _connection = connection;
+        _hasNativeDelete = hasNativeDelete;
+        Multiplexer = Create<IConnectionMultiplexer>();
+        _database = Create<IDatabase>();
+        _subscriber = Create<ISubscriber>();
         connection.OnReconnected = () => _onRestored?.Invoke(this, new(this, Address, ConnectionType.Interactive, ConnectionFailureType.None, null!, ""));
     }
 

@@ -97,7 +97,8 @@ internal sealed class Connection(Run run, Process process, Server server)
 
         void RunCall()
         {
-            var (reply, ranAt) = (server.Run(call, process.IsOlder), run.Now);
+            var reply = server.Run(call, process.IsOlder);
+            var ranAt = run.Now;
             run.Trace?.Invoke($"    {server.Name} runs {call}: {Describe(reply)}");
             run.History.OnCall(server, call);
             if (Scenario.LosesPermits && call.Script?.Operation is "acquire" or "ask" && Scenario.Happens(Fault.Failover))

@@ -23,7 +23,8 @@ internal sealed class Process
 
     public Process(Run run, char name)
     {
-        (_run, Name) = (run, name);
+        _run = run;
+        Name = name;
         IsOlder = run.Scenario.StallsHandOffs ? name == 'A' : !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
         Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
         foreach (var (server, connection) in run.Servers.Zip(Connections))
@@ -155,7 +156,8 @@ internal sealed class Process
 
     private ProviderSetup CreateSetup()
     {
-        var (scenario, time) = (_run.Scenario, new ProcessTime(_run, this));
+        var scenario = _run.Scenario;
+        var time = new ProcessTime(_run, this);
         var options = new RedisLockOptions
         {
             Quorum = scenario.IsQuorum ? QuorumAddresses : [],

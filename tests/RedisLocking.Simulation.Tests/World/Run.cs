@@ -180,7 +180,8 @@ internal sealed class Run
         if (Scenario.IsHealed)
             return;
 
-        var (process, server) = (Dice.OneOf<Process>(Processes), Dice.OneOf<Server>(Servers));
+        var process = Dice.OneOf<Process>(Processes);
+        var server = Dice.OneOf<Server>(Servers);
         var duration = Dice.Scale(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5));
         if (Scenario.Happens(Fault.Outage))
             Array.ForEach(Dice.Chance(0.5) ? process.Connections : process.Connections[..1], connection => connection.BeginOutage(duration));

@@ -24,7 +24,10 @@ internal sealed class Server : IHost
 
     public Server(Run run, int number)
     {
-        (_run, Name, Keys, Info) = (run, $"Redis{(run.Scenario.IsQuorum ? number : null)}", new Keyspace(this), "run_id:1");
+        _run = run;
+        Name = $"Redis{(run.Scenario.IsQuorum ? number : null)}";
+        Keys = new Keyspace(this);
+        Info = "run_id:1";
 
         // A counter that is far ahead of the clock issues consecutive tokens, so any token that wasn't reserved causes a collision.
         var last = !run.Scenario.LosesData && run.Dice.Chance(0.2) ? 1L << 50 : 1;
@@ -115,7 +118,8 @@ internal sealed class Server : IHost
     /// <summary>Simulates a replica that stops replicating now and takes over after the specified time.</summary>
     public void FailOverAfter(TimeSpan lag)
     {
-        var (snapshot, losses) = (Keys.Snapshot(), _run.History.Losses);
+        var snapshot = Keys.Snapshot();
+        var losses = _run.History.Losses;
         _run.Timeline.After(lag, () =>
         {
             if (!_run.Scenario.IsHealed && losses == _run.History.Losses)

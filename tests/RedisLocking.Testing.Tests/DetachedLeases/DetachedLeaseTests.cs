@@ -118,7 +118,8 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         var forced = (await _locks.Administration.ForceReleaseAsync("catalog")).ShouldNotBeNull();
 
         forced.Holders.Count.ShouldBe(2);
-        _locks.History.Where(one => one.Kind == LockEventKind.Lost).Select(one => one.Token).ShouldBe([reader.FencingToken, detached.FencingToken], ignoreOrder: true);
+        _locks.History.Where(one => one.Kind == LockEventKind.Lost).Select(one => one.Token)
+            .ShouldBe([reader.FencingToken, detached.FencingToken], ignoreOrder: true);
         _locks.Held.ShouldBeEmpty();
     }
 

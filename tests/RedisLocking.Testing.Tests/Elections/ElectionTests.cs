@@ -69,7 +69,8 @@ public sealed class ElectionTests : IDisposable
         _locks.Lose("billing");
 
         first.Lost.IsCancellationRequested.ShouldBeTrue();
-        (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithPatience())).Message.ShouldContain("the test revoked it");
+        (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithPatience()))
+            .Message.ShouldContain("the test revoked it");
         await using var successor = await second.WithPatience();
         (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("second");
         (await candidate.TryCampaignAsync("again", NoWait).WithPatience()).ShouldBeNull();
@@ -99,7 +100,8 @@ public sealed class ElectionTests : IDisposable
         }
 
         (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("server-1");
-        _locks.History.Select(one => one.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Unavailable, LockEventKind.Unavailable, LockEventKind.Unavailable]);
+        _locks.History.Select(one => one.Kind)
+            .ShouldBe([LockEventKind.Acquired, LockEventKind.Unavailable, LockEventKind.Unavailable, LockEventKind.Unavailable]);
     }
 
     [Fact]

@@ -22,7 +22,8 @@ public sealed class LoseTests : IAsyncDisposable
         _locks.Lose("order:42");
 
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldBe("The lease on lock 'order:42' is lost: the test revoked it. Another caller might hold the lock.");
+        Should.Throw<LockLostException>(lease.ThrowIfLost)
+            .Message.ShouldBe("The lease on lock 'order:42' is lost: the test revoked it. Another caller might hold the lock.");
         await lost.CancelledAsync(); // For multiple locks, a callback cancels a Lost token that was read earlier.
         (await lease.ReleaseAsync()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
@@ -82,7 +83,8 @@ public sealed class LoseTests : IAsyncDisposable
     [Fact]
     public async Task Lose_WhatNobodyHolds_ThrowsWithWhatIsHeld()
     {
-        Should.Throw<InvalidOperationException>(() => _locks.Lose("order:42")).Message.ShouldBe("Lock 'order:42' is not held, so it cannot be lost. Held now: nothing.");
+        Should.Throw<InvalidOperationException>(() => _locks.Lose("order:42"))
+            .Message.ShouldBe("Lock 'order:42' is not held, so it cannot be lost. Held now: nothing.");
         Should.Throw<InvalidOperationException>(_locks.Lose).Message.ShouldBe("No lock is held, so none can be lost.");
         await using var lease = await _locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero);
 

@@ -82,7 +82,8 @@ public sealed class CompleteListTests
     [InlineData(VendorTopology.ClusterOfOne, true)]
     public async Task A_listing_begins_again_on_a_server_that_is_promoted_between_two_pages(VendorTopology topology, bool hasInfo)
     {
-        await using var redis = await VendorRedis.StartAsync(new VendorProfile("failover", topology, hasInfo ? [] : [VendorRule.Refuse("INFO")]), withReplicas: true);
+        await using var redis = await VendorRedis.StartAsync(
+            new VendorProfile("failover", topology, hasInfo ? [] : [VendorRule.Refuse("INFO")]), withReplicas: true);
         using var locks = Open(redis.ConnectionString);
         var names = await HoldAsync(locks, 200);
         var first = await locks.Administration.ListAsync(size: 64);
@@ -133,12 +134,14 @@ public sealed class CompleteListTests
         (await Should.ThrowAsync<LockUnavailableException>(() => ListAsync(locks))).Message.ShouldContain("+cluster");
     }
 
-    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
+    private static RedisLockProvider Open(string connectionString) =>
+        Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
 
     private static RedisLockProvider Open(IConnectionMultiplexer client) => new(client, new RedisLockOptions { OperationDeadline = TimeSpan.FromSeconds(30) });
 
     // Connect without allowAdmin, as most applications do. Client 3.x then sends neither CLUSTER nor INFO.
-    private static Task<ConnectionMultiplexer> ConnectAsync(string servers) => ConnectionMultiplexer.ConnectAsync($"{servers},connectTimeout=30000,asyncTimeout=30000");
+    private static Task<ConnectionMultiplexer> ConnectAsync(string servers) =>
+        ConnectionMultiplexer.ConnectAsync($"{servers},connectTimeout=30000,asyncTimeout=30000");
 
     private static async Task<string[]> HoldAsync(RedisLockProvider locks, int count)
     {

@@ -79,7 +79,8 @@ public sealed class FirstReleaseTests : DedicatedRedisTestBase
                 options.ConnectionString += $",defaultDatabase={database}";
                 options.Ttl = Ttl;
             });
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process is subscribed to forced releases");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process is subscribed to forced releases");
         return peer;
     }
 }

@@ -24,7 +24,8 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _administrator = DisposeAfterTest(await Peer.OpenAsync(Server));
         _peer = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both processes are subscribed to forced releases");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2,
+            "both processes are subscribed to forced releases");
     }
 
     [Theory]
@@ -102,7 +103,8 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     public async Task What_is_no_lock_is_left_alone()
     {
         await Server.CliAsync("SET", Key, "somebody's");
-        (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience())).Name.Value.ShouldBe(Name);
+        (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()))
+            .Name.Value.ShouldBe(Name);
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithPatience());
 
         await Server.CliAsync("DEL", Key);

@@ -15,7 +15,8 @@ public sealed class ScanCursorTests
     [InlineData("a h:1@2 master - 0 0 1 connected 0-1\nb h:3@4 slave a 0 0 1 connected\n", "0 1")]
     [InlineData("a h:1@2 master - 0 0 1 connected 0-1\nb h:3@4 master - 0 0 1 connected 2\n", "")]
     public void A_node_has_the_slots_that_it_claims_and_does_not_move(string clusterNodes, string slots) =>
-        ServerState.OfNode(clusterNodes, Run).Slots.ToString().ShouldBe(SlotSet.Of(slots.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse)).ToString());
+        ServerState.OfNode(clusterNodes, Run).Slots.ToString()
+            .ShouldBe(SlotSet.Of(slots.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse)).ToString());
 
     [Fact]
     public void Only_slots_that_a_node_has_had_during_its_whole_scan_are_done()
@@ -34,7 +35,8 @@ public sealed class ScanCursorTests
         var cursor = new ScanCursor(SlotSet.Of(1)).Before(Node(1))!.After("17", Node(1));
         var restarted = Node(1) with { Run = Run with { Id = "2" } };
 
-        cursor.Before(restarted).ShouldNotBeNull().ShouldSatisfyAllConditions(again => again.Position.ShouldBe(ScanCursor.Start), again => again.Setbacks.ShouldBe(1));
+        cursor.Before(restarted).ShouldNotBeNull()
+            .ShouldSatisfyAllConditions(again => again.Position.ShouldBe(ScanCursor.Start), again => again.Setbacks.ShouldBe(1));
         cursor.After(ScanCursor.Start, restarted).Pending.IsEmpty.ShouldBeFalse();
     }
 
@@ -58,7 +60,8 @@ public sealed class ScanCursorTests
     [InlineData("node.17")]
     [InlineData("-.99999999999999999999999")]
     public void A_damaged_cursor_is_refused(string cursor) =>
-        Should.Throw<ArgumentException>(() => ScanCursor.Parse(cursor.Replace("#", SlotSet.All.ToString(), StringComparison.Ordinal))).ParamName.ShouldBe("cursor");
+        Should.Throw<ArgumentException>(() => ScanCursor.Parse(cursor.Replace("#", SlotSet.All.ToString(), StringComparison.Ordinal)))
+            .ParamName.ShouldBe("cursor");
 
     private static ServerState Node(params int[] slots) => new("a", SlotSet.Of(slots), Run);
 }

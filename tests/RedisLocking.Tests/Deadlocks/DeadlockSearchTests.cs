@@ -147,7 +147,8 @@ public sealed class DeadlockSearchTests
     [Fact]
     public async Task The_lock_order_is_read_from_the_configuration()
     {
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1"), new("Deadlocks:Order:0", "user:")]).Build();
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1"), new("Deadlocks:Order:0", "user:")])
+            .Build();
         await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
 
         await Should.ThrowAsync<LockOrderException>(() => services.GetRequiredService<ILockProvider>().AllOf("order:1", "user:1").AcquireAsync(Long).AsTask());

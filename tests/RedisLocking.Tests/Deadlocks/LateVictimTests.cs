@@ -57,7 +57,8 @@ public sealed class LateVictimTests
 
     private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall };
 
-    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CloseCycleAsync(RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
+    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CloseCycleAsync(
+        RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
     {
         await server.CliAsync("ZADD", "locks:waits", "9000000000000", $$"""
             other {"version":1,"machine":"web-1","pid":412,"confirmed":9000000000000000,"waits":[

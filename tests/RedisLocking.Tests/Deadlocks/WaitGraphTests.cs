@@ -16,7 +16,8 @@ public sealed class WaitGraphTests
     [Fact]
     public void Two_waits_of_the_same_age_have_the_same_victim_in_either_order()
     {
-        var (first, second) = (Wait(1, "a", "b", since: 7), Wait(2, "b", "a", since: 7));
+        var first = Wait(1, "a", "b", since: 7);
+        var second = Wait(2, "b", "a", since: 7);
 
         Victims(first, second).ShouldBe([2]);
         Victims(second, first).ShouldBe([2]);
@@ -48,11 +49,13 @@ public sealed class WaitGraphTests
     [InlineData(98, false)]
     [InlineData(99, true)]
     public void A_late_copy_of_a_report_makes_no_cycle_due(int confirmed, bool isDue) =>
-        Cycles(Wait(1, "a", "b", rule: VictimRule.Late, confirmed: confirmed), Wait(2, "b", "a", rule: VictimRule.Late, due: 100))[0].IsDue(Now).ShouldBe(isDue);
+        Cycles(Wait(1, "a", "b", rule: VictimRule.Late, confirmed: confirmed), Wait(2, "b", "a", rule: VictimRule.Late, due: 100))[0].IsDue(Now)
+            .ShouldBe(isDue);
 
     [Fact]
     public void A_victim_that_is_not_due_hides_no_cycle_that_is() =>
-        Cycles(Wait(1, "catalog", "a", rule: VictimRule.Late), Wait(2, "a", "catalog", rule: VictimRule.Late, due: 200), Wait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
+        Cycles(Wait(1, "catalog", "a", rule: VictimRule.Late), Wait(2, "a", "catalog", rule: VictimRule.Late, due: 200),
+            Wait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
             .Single(cycle => cycle.IsDue(Now)).Victim.Id.Number.ShouldBe(3);
 
     [Fact]
@@ -70,7 +73,8 @@ public sealed class WaitGraphTests
     [Fact]
     public void In_random_graphs_all_others_can_finish_and_no_victim_could()
     {
-        var (random, victims) = (new Random(34), 0);
+        var random = new Random(34);
+        var victims = 0;
         for (var round = 0; round < 500; round++)
         {
             var waits = Enumerable.Range(1, 8).Select(id => (id, Wanted: random.Next(6)))

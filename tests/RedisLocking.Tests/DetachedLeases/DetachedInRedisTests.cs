@@ -24,7 +24,8 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [Fact]
     public async Task Redis_has_the_verifier_of_a_handle_and_its_token_and_not_its_secret()
     {
-        var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
+        var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithPatience())
+            .DetachAsync(Long).WithPatience();
 
         var value = (await Server.CliAsync("GET", "locks:{document:42}")).Text!;
         value.ShouldMatch("^v1/~detached/0/ann%2F1/[0-9a-f]{32}/[0-9]+$");
@@ -64,7 +65,8 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task An_hour_of_TTL_is_an_hour_and_nobody_renews_it(string kind)
     {
-        var handle = await (await _peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromHours(1)).WithPatience();
+        var handle = await (await _peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience())
+            .DetachAsync(TimeSpan.FromHours(1)).WithPatience();
 
         var first = (await _others.Locks.Attach(handle).CheckAsync().WithPatience()).ShouldNotBeNull();
         first.ShouldBeInRange(TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));

@@ -18,8 +18,10 @@ public sealed class SecretTests
         await using (var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log))
         {
-            handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromMinutes(5)).WithPatience();
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "the process is subscribed to forced releases");
+            handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience())
+                .DetachAsync(TimeSpan.FromMinutes(5)).WithPatience();
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1,
+                "the process is subscribed to forced releases");
             await using (var held = await locks.Attach(handle).HoldAsync().WithPatience())
             {
                 // Force-release the lock, so that the loss is logged and the next renewal is rejected.

@@ -28,7 +28,8 @@ public sealed class UnansweredHandleGrantTests : UnansweredTests
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1)).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(
+            () => Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1)).WithPatience());
 
         await cut.WithPatience();
         Peer.Network.AcceptConnections();
@@ -38,7 +39,9 @@ public sealed class UnansweredHandleGrantTests : UnansweredTests
     [Fact]
     public async Task Among_those_who_take_and_release_at_once_there_is_one_at_a_time_and_tokens_rise()
     {
-        var (holders, last, total) = (0, 0L, 0);
+        var holders = 0;
+        var last = 0L;
+        var total = 0;
         await Task.WhenAll(Enumerable.Range(0, 16).Select(async number =>
         {
             var locks = number % 2 == 0 ? Peer.Locks : Others.Locks;

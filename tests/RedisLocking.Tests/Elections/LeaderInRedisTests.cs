@@ -25,7 +25,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", Lock, Leader], ignoreOrder: true);
         (await Server.CliAsync("GET", Lock)).Text.ShouldBe(leadership.LeaseId);
         leadership.LeaseId.ShouldEndWith("e");
-        (await Server.CliAsync("HMGET", Leader, "id", "token", "value", "revision")).Texts.ShouldBe([leadership.LeaseId, $"{leadership.FencingToken}", "server-1", "1"]);
+        (await Server.CliAsync("HMGET", Leader, "id", "token", "value", "revision"))
+            .Texts.ShouldBe([leadership.LeaseId, $"{leadership.FencingToken}", "server-1", "1"]);
         (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeInRange(50_000, 60_000);
     }
 
@@ -70,7 +71,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Renewals_and_guards_keep_the_value_for_as_long_as_the_lock()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).CampaignAsync("server-1").WithPatience();
+        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) })
+            .CampaignAsync("server-1").WithPatience();
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
 
         // Each guard postpones the next renewal, so no renewal occurs during the loop.
@@ -118,7 +120,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var leadership = await locks.Election("billing").CampaignAsync("1").WithPatience();
         await leadership.ProclaimAsync("2").AsTask().WithPatience();
 
-        var late = await Server.CliAsync("EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", "1", "1", "30000");
+        var late = await Server.CliAsync(
+            "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", "1", "1", "30000");
 
         late.Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("2");
@@ -134,7 +137,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         // One process reserves a revision and times out before its proclamation arrives. Another process then proclaims a value.
         var number = (await Server.CliAsync("EVAL", ElectionScripts.Number.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number;
         (await leadership.ProclaimAsync("3").WithPatience()).ShouldBeTrue();
-        await Server.CliAsync("EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", $"{number}", "2", "30000");
+        await Server.CliAsync(
+            "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", $"{number}", "2", "30000");
 
         (await locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("3");
     }

@@ -69,7 +69,8 @@ public sealed class LeadershipSequenceTests
 
                 change.Previous.ShouldBe(last);
                 (first || change.Leader != last).ShouldBeTrue();
-                (first, last) = (false, change.Leader);
+                first = false;
+                last = change.Leader;
                 if (last is null)
                     continue;
                 last.FencingToken.Value.ShouldBeGreaterThanOrEqualTo(newest.Token);
@@ -82,5 +83,6 @@ public sealed class LeadershipSequenceTests
         new(new LeaderInfo(value, new FencingToken(token), DateTimeOffset.UnixEpoch), revision);
 
     private IEnumerable<string> Tell(params Proclamation?[] looks) =>
-        [.. looks.Select(_sequence.Look).OfType<LeadershipChange>().Select(change => change.Leader is { } leader ? $"{leader.FencingToken} {leader.Value}".TrimEnd() : "-")];
+        [.. looks.Select(_sequence.Look).OfType<LeadershipChange>()
+            .Select(change => change.Leader is { } leader ? $"{leader.FencingToken} {leader.Value}".TrimEnd() : "-")];
 }

@@ -37,7 +37,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     public async Task A_thousand_observers_cost_what_one_does()
     {
         var first = await ObserveAsync("a");
-        var (calls, subscriptions) = (_proxy.ScriptCalls, await CallsAsync("subscribe"));
+        var calls = _proxy.ScriptCalls;
+        var subscriptions = await CallsAsync("subscribe");
         _proxy.HoldReplies();
         var others = Enumerable.Range(0, 999).Select(_ => ObserveAsync("a")).ToList();
         _proxy.PassReplies();
@@ -203,7 +204,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         (await NextAsync(second)).ShouldBe("b");
         await CollectedAsync(ofFlow);
 
-        static async Task<bool> IsCancelledAsync(IAsyncEnumerator<LeadershipChange> observer) => await Record.ExceptionAsync(() => NextAsync(observer)) is OperationCanceledException;
+        static async Task<bool> IsCancelledAsync(IAsyncEnumerator<LeadershipChange> observer) =>
+            await Record.ExceptionAsync(() => NextAsync(observer)) is OperationCanceledException;
     }
 
     [Fact]
@@ -222,7 +224,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
         // The reader, its timer, and its subscription would each keep the name alive.
         await CollectedAsync(name);
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription was removed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription was removed");
     }
 
     private static Task CollectedAsync(WeakReference reference) => Eventually.BecomesTrueAsync(

@@ -96,11 +96,14 @@ public sealed class FailbackTests : IAsyncLifetime
     {
         await replica.CliAsync(["REPLICAOF", .. primary.Endpoint.Split(':')]);
         await Eventually.BecomesTrueAsync(
-            async () => await ReplicationAsync(replica, "master_link_status") == "up" && await ReplicationAsync(replica, "master_repl_offset") == await ReplicationAsync(primary, "master_repl_offset"),
+            async () =>
+                await ReplicationAsync(replica, "master_link_status") == "up"
+                    && await ReplicationAsync(replica, "master_repl_offset") == await ReplicationAsync(primary, "master_repl_offset"),
             "the replica has the data");
     }
 
-    private static async Task<string> ReplicationAsync(RedisServer server, string field) => RedisInfo.Fields(await server.CliAsync("INFO", "replication"))[field];
+    private static async Task<string> ReplicationAsync(RedisServer server, string field) =>
+        RedisInfo.Fields(await server.CliAsync("INFO", "replication"))[field];
 
     private static async Task MakeTimePassAsync(RedisServer server) =>
         await server.CliAsync("SET", "locks:token:held-off", (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/')[0] + "/0");

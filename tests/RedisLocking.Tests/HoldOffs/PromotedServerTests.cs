@@ -19,7 +19,8 @@ public sealed class PromotedServerTests
         // Only one replica remains, so two acknowledgments are no longer possible.
         await using var others = Open(servers, replicaAcks: 1);
         foreach (var name in (string[])["order:42", "another"])
-            (await Should.ThrowAsync<LockUnavailableException>(() => others.Mutex(name).TryAcquireAsync().WithPatience())).Message.ShouldContain("grants nothing for another");
+            (await Should.ThrowAsync<LockUnavailableException>(() => others.Mutex(name).TryAcquireAsync().WithPatience()))
+                .Message.ShouldContain("grants nothing for another");
         (await servers.Primary.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -31,7 +32,10 @@ public sealed class PromotedServerTests
 
     private static RedisLockProvider Open(RedisWithSentinels servers, int replicaAcks) => Providers.Open(servers.SentinelConnectionString, options =>
     {
-        (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(1));
-        (options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) = (replicaAcks, TimeSpan.FromSeconds(3), Patience.ForCall);
+        options.RestartHoldOff = TimeSpan.FromMinutes(10);
+        options.Ttl = TimeSpan.FromMinutes(1);
+        options.ReplicaAcks = replicaAcks;
+        options.ReplicaTimeout = TimeSpan.FromSeconds(3);
+        options.OperationDeadline = Patience.ForCall;
     });
 }

@@ -108,7 +108,8 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = locks.Attach(await (await locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience());
+        var detached = locks.Attach(
+            await (await locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience());
         await server.RestartAsync();
 
         await using var others = Open(server);
@@ -132,7 +133,8 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
         await using var others = Open(server);
-        foreach (var (held, asked) in (IEnumerable<(IDistributedLock, IDistributedLock)>)[(locks.Mutex("a"), others.Mutex("a")), (locks.WriteLock("b"), others.ReadLock("b"))])
+        foreach (var (held, asked) in
+            (IEnumerable<(IDistributedLock, IDistributedLock)>)[(locks.Mutex("a"), others.Mutex("a")), (locks.WriteLock("b"), others.ReadLock("b"))])
         {
             var key = $"locks:{{{held.Name}}}";
             var holder = await held.AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -163,7 +165,14 @@ public sealed class RestartHoldOffTests
         await using var free = Providers.Open(server);
         var tooLong = new LeaseOptions { Ttl = TimeSpan.FromHours(1) };
 
-        foreach (var ask in (Func<IDistributedLock>[])[() => locks.Mutex("a", tooLong), () => locks.ReadLock("a", tooLong), () => locks.WriteLock("a", tooLong), () => locks.Semaphore("a", 2, tooLong)])
+        Func<IDistributedLock>[] factories =
+        [
+            () => locks.Mutex("a", tooLong),
+            () => locks.ReadLock("a", tooLong),
+            () => locks.WriteLock("a", tooLong),
+            () => locks.Semaphore("a", 2, tooLong),
+        ];
+        foreach (var ask in factories)
             Should.Throw<ArgumentException>(ask).Message.ShouldContain("RestartHoldOff");
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Should.ThrowAsync<ArgumentException>(() => lease.DetachAsync(TimeSpan.FromHours(1)).WithPatience())).Message.ShouldContain("RestartHoldOff");
@@ -173,10 +182,12 @@ public sealed class RestartHoldOffTests
         (await free.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
-    private static IDistributedLock[] EveryKind(RedisLockProvider locks) => [locks.Mutex("a"), locks.ReadLock("b"), locks.WriteLock("c"), locks.Semaphore("d", 2), locks.AllOf("e", "f")];
+    private static IDistributedLock[] EveryKind(RedisLockProvider locks) =>
+        [locks.Mutex("a"), locks.ReadLock("b"), locks.WriteLock("c"), locks.Semaphore("d", 2), locks.AllOf("e", "f")];
 
     private static async Task HeldOffAsync(RedisLockProvider locks, string name = "order:42") =>
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithPatience())).Message.ShouldContain("grants nothing for another");
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithPatience()))
+            .Message.ShouldContain("grants nothing for another");
 
     private static Task GrantsAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
         async () =>

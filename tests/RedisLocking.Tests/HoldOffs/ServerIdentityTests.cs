@@ -66,9 +66,11 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         var clock = new MonotonicClock(TimeProvider.System);
         await using var connection = RedisConnection.To(_redis.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
-        var (client, script) = (await runner.OpenAsync(clock.Now + AnswerTimeout), RedisScript.LoadGranting(Length, "Mutexes/acquire.lua"));
+        var client = await runner.OpenAsync(clock.Now + AnswerTimeout);
+        var script = RedisScript.LoadGranting(Length, "Mutexes/acquire.lua");
 
-        var failure = await Should.ThrowAsync<StoreFailure>(() => runner.Identity.RunAsync(client, "locks:token", [60_000, 1, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * AnswerTimeout)));
+        var failure = await Should.ThrowAsync<StoreFailure>(
+            () => runner.Identity.RunAsync(client, "locks:token", [60_000, 1, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * AnswerTimeout)));
 
         (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number.ShouldBe(1, "the script took the server for a member");
         failure.Message.ShouldContain("restarted or promoted during the call");
@@ -78,7 +80,8 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         {
             if (runner.Identity.IsReadOutside)
                 await RestartWithDataAsync();
-            await Eventually.BecomesTrueAsync(() => client.GetDatabase().PingAsync().ContinueWith(ping => ping.Exception is null, TaskScheduler.Default), "the client is connected");
+            await Eventually.BecomesTrueAsync(
+                () => client.GetDatabase().PingAsync().ContinueWith(ping => ping.Exception is null, TaskScheduler.Default), "the client is connected");
             return await client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script, ["locks:token", "locks:{order:42}"], arguments));
         }
     }
@@ -110,7 +113,9 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     [InlineData("run_id:0000000000000000000000000000000000000000")]
     public async Task A_server_that_tells_no_run_id_is_refused(string info)
     {
-        var (clock, client, server) = (new MonotonicClock(TimeProvider.System), Substitute.For<IConnectionMultiplexer>(), Substitute.For<IServer>());
+        var clock = new MonotonicClock(TimeProvider.System);
+        var client = Substitute.For<IConnectionMultiplexer>();
+        var server = Substitute.For<IServer>();
         client.GetServers().Returns([server]);
         server.IsConnected.Returns(true);
         server.ExecuteAsync("INFO").ReturnsForAnyArgs(RedisResult.Create((RedisValue)info));
@@ -119,7 +124,11 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         await using var real = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString);
 
         var failure = await Should.ThrowAsync<StoreFailure>(() => runner.Identity.RunAsync(
-            client, "locks:token", [], arguments => real.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(withoutInfo, ["locks:token"], arguments)), clock.Now + AnswerTimeout));
+            client,
+            "locks:token",
+            [],
+            arguments => real.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(withoutInfo, ["locks:token"], arguments)),
+            clock.Now + AnswerTimeout));
 
         failure.Message.ShouldContain("INFO has no run_id");
     }
@@ -136,7 +145,8 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(locks))).Message.ShouldContain("grants nothing for another");
     }
 
-    private static async Task GrantsAsync(RedisLockProvider locks) => await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+    private static async Task GrantsAsync(RedisLockProvider locks) =>
+        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
 
     private static RedisLockProvider Open(string connectionString) =>
         Providers.Open(connectionString, options => (options.RestartHoldOff, options.Ttl, options.OperationDeadline) = (Length, Length, AnswerTimeout));

@@ -63,7 +63,8 @@ public sealed class CutAnswerStoreTests : DedicatedRedisTestBase
         (await Server.CliAsync("TTL", Key)).Number.ShouldBeInRange(1, 3600);
     }
 
-    private async Task KeepAsync(long token, byte[] answer) => (await _locks.Answers.KeepAsync(new("a", new(token), Request, answer, Day)).WithPatience()).ShouldBeTrue();
+    private async Task KeepAsync(long token, byte[] answer) =>
+        (await _locks.Answers.KeepAsync(new("a", new(token), Request, answer, Day)).WithPatience()).ShouldBeTrue();
 
     private async Task<byte[]?> FindAsync() => (await _locks.Answers.FindAsync("a").WithPatience())?.Answer?.ToArray();
 }

@@ -19,7 +19,8 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _network = TcpProxy.Start(redis.Server.Port);
-        (_locks, _others) = (Open(_network.Endpoint), Open(redis.Server.ConnectionString));
+        _locks = Open(_network.Endpoint);
+        _others = Open(redis.Server.ConnectionString);
 
         // The first call detects that the server has no hash slots, and the second loads the script.
         await _locks.Answers.FindAsync("none");

@@ -35,7 +35,8 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Lock));
 
-        (await Should.ThrowAsync<LockLostException>(call)).Message.ShouldBe("The lease of job 'report' was lost before its run for 2024-01-01 02:00:00Z was recorded as complete.");
+        (await Should.ThrowAsync<LockLostException>(call))
+            .Message.ShouldBe("The lease of job 'report' was lost before its run for 2024-01-01 02:00:00Z was recorded as complete.");
         (await StatusAsync()).LastCompleted.ShouldBeNull();
     }
 
@@ -65,7 +66,8 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         await Records.BeginAsync(JobLease.Of(first), Monday, 3, scheduler: null, default);
         var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await first.ReleaseAsync();
-        var (late, second) = (JobLease.Of(first), JobLease.Of(await waiting.WithPatience()));
+        var late = JobLease.Of(first);
+        var second = JobLease.Of(await waiting.WithPatience());
         second.LeaseId.ShouldBe(late.LeaseId + ".1");
         (await Records.BeginAsync(second, Monday, 3, scheduler: null, default)).ShouldBe(JobStart.Of(2));
 
@@ -118,7 +120,8 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     [Fact]
     [NotOnGarnet]
     public async Task A_Redis_that_became_full_during_the_run_records_its_completion() =>
-        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience())
+            .ShouldBe(JobOutcome.Completed);
 
     [Fact]
     public async Task What_a_job_stores_does_not_grow_with_its_runs_and_ends_after_400_days()

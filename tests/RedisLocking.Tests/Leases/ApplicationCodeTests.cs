@@ -18,7 +18,13 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     public ApplicationCodeTests(RedisServerFixture redis)
     {
         _network = TcpProxy.Start(redis.Server.Port);
-        var options = new RedisLockOptions { ConnectionString = $"{_network.Endpoint},connectTimeout=60000", KeyPrefix = Providers.NewPrefix(), Ttl = Ttl, OperationDeadline = TimeSpan.FromMinutes(1) };
+        var options = new RedisLockOptions
+        {
+            ConnectionString = $"{_network.Endpoint},connectTimeout=60000",
+            KeyPrefix = Providers.NewPrefix(),
+            Ttl = Ttl,
+            OperationDeadline = TimeSpan.FromMinutes(1),
+        };
         _locks = new RedisLockProvider(options, _time, _application, _application.Measured);
     }
 
@@ -63,7 +69,8 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
 
         lost.Count(token => token.IsCancellationRequested).ShouldBe(count);
         _application.Unblock();
-        await Eventually.BecomesTrueAsync(() => _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex") == 0, "all losses were counted");
+        await Eventually.BecomesTrueAsync(
+            () => _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex") == 0, "all losses were counted");
     }
 
     [Fact]

@@ -21,7 +21,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
     private static readonly RedisScript[] Overtaking =
     [
-        MutexScripts.All.Acquire, PermitScripts.All.Acquire, PermitScripts.All.Ask, ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.Look, JointScripts.Acquire,
+        MutexScripts.All.Acquire, PermitScripts.All.Acquire, PermitScripts.All.Ask,
+        ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.Look, JointScripts.Acquire,
         AdministrationScripts.Inspect,
     ];
 
@@ -172,7 +173,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_disposed_reader_does_not_refuse_an_upgrade()
     {
-        var (staying, leaving) = ((await TryTakeAsync("reader"))!, (await TryTakeAsync("reader"))!);
+        var staying = (await TryTakeAsync("reader"))!;
+        var leaving = (await TryTakeAsync("reader"))!;
 
         (await OvertakeAsync(leaving, () => staying.TryUpgradeAsync(TimeSpan.Zero).AsTask())).ShouldNotBeNull();
     }

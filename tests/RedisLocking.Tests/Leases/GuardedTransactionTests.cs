@@ -209,7 +209,8 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     public async Task Guarding_does_not_prolong_the_longest_hold()
     {
         await using var locks = Open();
-        await using var lease = await locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) })
+            .AcquireAsync(TimeSpan.Zero).WithPatience();
 
         await Eventually.BecomesTrueAsync(
             async () =>

@@ -77,7 +77,8 @@ public sealed class LatePacketTests : UnansweredTests
         await using var lease = (RedisLease)await Peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.PinAsync().WithPatience();
 
-        await Server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
+        await Server.CliAsync(
+            "EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
         (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
     }

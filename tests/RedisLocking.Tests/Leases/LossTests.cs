@@ -43,7 +43,8 @@ public sealed class LossTests
     public async Task A_server_that_is_away_for_less_than_the_TTL_costs_no_lease()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Providers.Open(server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(2)));
+        await using var locks = Providers.Open(
+            server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(2)));
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
         // A renewal is due at 4 s, times out at 6 s, and is then retried every 400 ms.

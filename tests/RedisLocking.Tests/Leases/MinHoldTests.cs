@@ -23,7 +23,9 @@ public sealed class MinHoldTests : UnansweredTests
     {
         var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.DisposeAsync();
-        var (scripts, id, hour) = (kind == "mutex" ? MutexScripts.All : PermitScripts.All, lease.LeaseId, "3600000");
+        var scripts = kind == "mutex" ? MutexScripts.All : PermitScripts.All;
+        var id = lease.LeaseId;
+        var hour = "3600000";
         string[] onLock = ["3", Key, $"{Key}:queue", "locks:token"];
         string[][] calls =
         [
@@ -147,7 +149,8 @@ public sealed class MinHoldTests : UnansweredTests
     [Fact]
     public async Task A_transaction_of_the_released_lease_is_not_executed()
     {
-        await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
+        await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(
+            $"{Server.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
         var lease = await Peer.Locks.Mutex("job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
         var transaction = client.GetDatabase().CreateTransaction();
         await lease.GuardAsync(transaction);

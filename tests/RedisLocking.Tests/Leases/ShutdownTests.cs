@@ -81,7 +81,8 @@ public sealed class ShutdownTests(RedisServerFixture redis)
         using var connection = await ConnectionMultiplexer.ConnectAsync(server.Endpoint);
         var locks = new RedisLockProvider(connection);
         await using (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero))
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Items.Count == 2, "the provider listens for grants and for forced releases");
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Items.Count == 2,
+                "the provider listens for grants and for forced releases");
 
         await locks.DisposeAsync();
 

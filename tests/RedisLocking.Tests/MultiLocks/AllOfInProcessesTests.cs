@@ -21,7 +21,8 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
-        var workers = await Task.WhenAll(processes.Select((process, index) => LoopingWorker.BeginAsync(process, "allof:a:b", seed: index * 100, tasks: 8, Length, Hold, Ttl)));
+        var workers = await Task.WhenAll(
+            processes.Select((process, index) => LoopingWorker.BeginAsync(process, "allof:a:b", seed: index * 100, tasks: 8, Length, Hold, Ttl)));
         try
         {
             // A worker finishes only when all its tasks have finished, which shows that there's no deadlock.
@@ -48,7 +49,8 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
         {
             for (var round = 0; round < Rounds; round++)
             {
-                var answers = await Task.WhenAll(Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => BothAsync(peers[caller / 2], caller)))).WithPatience();
+                var answers = await Task.WhenAll(
+                    Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => BothAsync(peers[caller / 2], caller)))).WithPatience();
 
                 answers.ShouldContain(lease => lease != null);
                 foreach (var lease in answers)

@@ -134,7 +134,8 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     private Task UntilFreeAsync(string name) =>
         Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 0, "the lock is free");
 
-    private RedisLockProvider Open(TimeProvider? time = null) => new(new RedisLockOptions { ConnectionString = Server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * Wait }, time);
+    private RedisLockProvider Open(TimeProvider? time = null) =>
+        new(new RedisLockOptions { ConnectionString = Server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * Wait }, time);
 
     /// <summary>
     /// A frozen clock that runs an action during one of its reads. The action runs on another thread, because it might have to wait for a gate that

@@ -39,7 +39,8 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     {
         await _proxy.RefuseConnectionsAsync();
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
-        var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await _locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+        var failure = await Should.ThrowAsync<LockUnavailableException>(
+            async () => await _locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         await cut.WithPatience();
         failure.Message.ShouldContain("it is unknown whether it is free");
         (await Server.KeysAsync()).ShouldContain("locks:{order:42}");

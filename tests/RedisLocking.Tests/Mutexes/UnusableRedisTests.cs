@@ -70,7 +70,8 @@ public sealed class UnusableRedisTests
 
         var queued = stands == "stands in its queue";
         var waiting = queued ? locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask() : null;
-        await Eventually.BecomesTrueAsync(async () => !queued || (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
+        await Eventually.BecomesTrueAsync(
+            async () => !queued || (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
         server.Pause();
         try
         {
@@ -99,7 +100,8 @@ public sealed class UnusableRedisTests
         var message = "";
         await Eventually.BecomesTrueAsync(
             async () => (message = await FailsAsync(locks)) is var said
-                && (said.Contains("set password=", StringComparison.Ordinal) || said.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal)),
+                && (said.Contains("set password=", StringComparison.Ordinal)
+                    || said.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal)),
             "the message identifies the missing setting or reports the connection failure",
             TimeSpan.FromMinutes(1));
 
@@ -120,7 +122,8 @@ public sealed class UnusableRedisTests
     [Fact]
     public async Task Out_of_memory()
     {
-        await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "1", "--maxmemory-policy", "noeviction"] });
+        await using var server = await RedisServer.StartAsync(
+            new RedisServerOptions { ExtraArguments = ["--maxmemory", "1", "--maxmemory-policy", "noeviction"] });
         await using var locks = Open(server.Endpoint);
 
         (await FailsAsync(locks)).ShouldContain("maxmemory");
@@ -158,7 +161,8 @@ public sealed class UnusableRedisTests
         }
 
         static async Task<int> ScriptCallsAsync(RedisServer server) =>
-            $"{await server.CliAsync("INFO", "commandstats")}".Split("cmdstat_evalsha:calls=") is [_, var rest] ? int.Parse(rest.Split(',')[0], CultureInfo.InvariantCulture) : 0;
+            $"{await server.CliAsync("INFO", "commandstats")}".Split("cmdstat_evalsha:calls=") is [_, var rest]
+                ? int.Parse(rest.Split(',')[0], CultureInfo.InvariantCulture) : 0;
     }
 
     [Fact]
@@ -238,8 +242,10 @@ public sealed class UnusableRedisTests
     private static async Task<string> FailsAsync(RedisLockProvider locks)
     {
         // Try with and without a wait. Neither call may report an outage as a conflict.
-        await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(5)).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
-        var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+        await Should.ThrowAsync<LockUnavailableException>(
+            async () => await locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(5)).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+        var failure = await Should.ThrowAsync<LockUnavailableException>(
+            async () => await locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         failure.Name.Value.ShouldBe("order:42");
         failure.Message.ShouldContain("'order:42'");
         return failure.Message;

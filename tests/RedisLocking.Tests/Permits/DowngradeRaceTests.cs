@@ -20,7 +20,8 @@ public sealed class DowngradeRaceTests
             var lost = writer.Lost;
             peer.Network.HoldReplies();
             var downgrading = writer.DowngradeAsync().AsTask();
-            await Eventually.BecomesTrueAsync(async () => (await server.HoldersAsync("locks:{catalog}")) is [var only] && only != writer.LeaseId, "the downgrade has run");
+            await Eventually.BecomesTrueAsync(
+                async () => (await server.HoldersAsync("locks:{catalog}")) is [var only] && only != writer.LeaseId, "the downgrade has run");
 
             // The reply is lost. After reconnecting, the writer's renewal and the downgrade's recovery can run in either order.
             await peer.CutOffAsync();

@@ -6,10 +6,15 @@ internal static class HistoryChecks
     /// <summary>Returns the maximum number of concurrent holders.</summary>
     public static int MostAtOnce(this IEnumerable<Held> history)
     {
-        var (now, most) = (0, 0);
+        var now = 0;
+        var most = 0;
         var changes = history.SelectMany(held => new[] { (At: held.From, By: 1), (At: held.Until, By: -1) });
         foreach (var (_, by) in changes.OrderBy(change => change.At).ThenBy(change => change.By))
-            most = Math.Max(most, now += by);
+        {
+            now += by;
+            most = Math.Max(most, now);
+        }
+
         return most;
     }
 
@@ -45,7 +50,8 @@ internal static class HistoryChecks
             held.Token.ShouldBeGreaterThan(greatest, $"{held} was requested after that token was issued");
         }
 
-        var (last, lastWriter) = (0L, 0L);
+        var last = 0L;
+        var lastWriter = 0L;
         foreach (var held in history.OrderBy(held => held.From))
         {
             held.Token.ShouldBeGreaterThan(held.IsWriter ? last : lastWriter, $"{held} was acquired after that token was issued");

@@ -40,7 +40,8 @@ internal static class Holders
     {
         string? held = null;
         await Eventually.BecomesTrueAsync(
-            async () => (held = (await server.HoldersAsync(lockKey)).FirstOrDefault(id => id.Contains($"/{peer.Random}/", StringComparison.Ordinal))) is not null,
+            async () =>
+                (held = (await server.HoldersAsync(lockKey)).FirstOrDefault(id => id.Contains($"/{peer.Random}/", StringComparison.Ordinal))) is not null,
             $"{lockKey} is held by the process {peer.Random}");
         return held!;
     }

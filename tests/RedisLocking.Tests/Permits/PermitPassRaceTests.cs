@@ -49,7 +49,8 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
     public async Task A_forced_release_ends_a_lease_that_was_passed_on_and_serves_the_next_waiter(string kind)
     {
         var holder = await WaitAsync(Here, kind);
-        var (passing, waiting) = (WaitAsync(Here, kind), WaitAsync(Here, kind));
+        var passing = WaitAsync(Here, kind);
+        var waiting = WaitAsync(Here, kind);
         await Here.UntilJoinedAsync(kind: kind);
         await holder.DisposeAsync();
         await using var passed = await passing;
@@ -68,7 +69,8 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
     {
         // After the first pass, tokens are reserved, so a second pass wouldn't need a reply from Redis.
         var first = await WaitAsync(Here, "write");
-        var (passing, waiting) = (WaitAsync(Here, "write"), WaitAsync(Here, "write"));
+        var passing = WaitAsync(Here, "write");
+        var waiting = WaitAsync(Here, "write");
         await first.DisposeAsync();
         var writer = await passing;
         await Here.UntilJoinedAsync(kind: "write");
@@ -120,7 +122,8 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
     {
         const int permits = 3;
         await using var third = await Peer.OpenAsync(Server, Prefix);
-        var (holders, greatest) = (0, 0L);
+        var holders = 0;
+        var greatest = 0L;
 
         await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
 
@@ -131,7 +134,8 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
             var random = new Random(worker);
             for (var round = 0; round < 100; round++)
             {
-                var semaphore = LockOf(worker % 2 == 0 ? Elsewhere : third, "semaphore", permits, random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null);
+                var semaphore = LockOf(
+                    worker % 2 == 0 ? Elsewhere : third, "semaphore", permits, random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null);
                 var before = Volatile.Read(ref greatest);
                 await using var lease = await semaphore.TryAcquireAsync(random.Next(4) == 0 ? TimeSpan.FromMilliseconds(random.Next(3)) : Long);
                 if (lease is null)

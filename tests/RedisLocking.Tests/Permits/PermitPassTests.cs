@@ -68,7 +68,8 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         Should.Throw<LockLostException>(passed.ThrowIfLost).Message.ShouldContain("was released");
         await passed.DisposeAsync();
         Time.Advance(lease.Ttl!.Value / 2);
-        await Eventually.BecomesTrueAsync(() => Here.Measured.Sum("redislocking.renewals", $"redislocking.lock.kind={kind} redislocking.result=renewed") == 1, "it was renewed");
+        await Eventually.BecomesTrueAsync(
+            () => Here.Measured.Sum("redislocking.renewals", $"redislocking.lock.kind={kind} redislocking.result=renewed") == 1, "it was renewed");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
         await UntilFreeAsync();
     }
@@ -81,7 +82,8 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         var holder = await WaitAsync(Here, kind);
         var other = WaitAsync(Elsewhere, kind);
         await Server.UntilQueuedAsync(Key);
-        var (within, after) = (WaitAsync(Here, kind), WaitAsync(Here, kind));
+        var within = WaitAsync(Here, kind);
+        var after = WaitAsync(Here, kind);
 
         await holder.DisposeAsync();
         holder = await within;

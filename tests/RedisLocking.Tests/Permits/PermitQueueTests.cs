@@ -90,7 +90,8 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     {
         var holder = await LockOf(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
         var first = LockOf(Here, kind).TryAcquireAsync(Short).AsTask();
-        var (second, third) = (WaitAsync(Here, kind), LockOf(Here, kind).TryAcquireAsync(Short).AsTask());
+        var second = WaitAsync(Here, kind);
+        var third = LockOf(Here, kind).TryAcquireAsync(Short).AsTask();
         await Here.UntilJoinedAsync(kind: kind);
         var other = WaitAsync(Elsewhere, kind);
         var places = await Server.UntilQueuedAsync(Key, places: 2);
@@ -126,7 +127,8 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     public async Task While_Redis_is_away_no_waiter_gets_a_conflict()
     {
         Here.Network.HoldRequests();
-        var waiters = Enumerable.Range(0, 10).Select(index => LockOf(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }).TryAcquireAsync(Short).AsTask()).ToArray();
+        var waiters = Enumerable.Range(0, 10)
+            .Select(index => LockOf(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }).TryAcquireAsync(Short).AsTask()).ToArray();
 
         Time.Advance(TimeSpan.FromSeconds(21));
 

@@ -57,7 +57,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.AcquireAsync(ReaderA);
         await _store.ReleaseAsync(ReaderA);
 
-        var answers = await Task.WhenAll(_store.AcquireAsync(ReaderA), _store.AcquireAsync(WriterA), _store.AcquireAsync(ReaderB), _store.AcquireAsync(ReaderC));
+        var answers = await Task.WhenAll(
+            _store.AcquireAsync(ReaderA), _store.AcquireAsync(WriterA), _store.AcquireAsync(ReaderB), _store.AcquireAsync(ReaderC));
 
         answers[0].ShouldBeGreaterThan(0);
         answers[1].ShouldBeLessThan(0);
@@ -92,7 +93,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.AcquireAsync(ReaderA);
         await using (await _store.ListenAsync("bbb"))
             (await _store.AskAsync(WriterB)).Result.ShouldBe(AskResult.Queued);
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", $"{_store.Prefix}:wake:bbb")).Items[1].Number == 0, "the channel has no subscriber");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Server.CliAsync("PUBSUB", "NUMSUB", $"{_store.Prefix}:wake:bbb")).Items[1].Number == 0, "the channel has no subscriber");
 
         (await _store.AcquireAsync(ReaderC)).ShouldBeGreaterThan(0);
 

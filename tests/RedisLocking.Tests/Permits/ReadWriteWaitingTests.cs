@@ -117,7 +117,8 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     public async Task Messages_that_are_lost_again_and_again_cost_no_grant_and_let_nobody_meet_a_writer()
     {
         await using var operations = await Server.ConnectAsync();
-        var (readers, writers) = (0, 0);
+        var readers = 0;
+        var writers = 0;
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         Peer[] peers = [_a, _c];
         var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));

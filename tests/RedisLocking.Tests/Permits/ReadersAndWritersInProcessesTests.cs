@@ -54,7 +54,8 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
-        var workers = await Task.WhenAll(processes.Select((process, index) => LoopingWorker.BeginAsync(process, "rw:catalog", seed: index * 100, TasksEach, Length, Hold, Ttl)));
+        var workers = await Task.WhenAll(
+            processes.Select((process, index) => LoopingWorker.BeginAsync(process, "rw:catalog", seed: index * 100, TasksEach, Length, Hold, Ttl)));
         try
         {
             var histories = await Task.WhenAll(workers.Select(worker => worker.HistoryAsync()));
@@ -64,7 +65,10 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             all.ShouldHaveRisingTokens();
             histories.ShouldAllBe(history => history.Count >= TasksEach);
             ShouldNotStarve(all);
-            output.WriteLine($"{all.Count(held => held.IsWriter)} writers, {all.Count(held => !held.IsWriter)} readers, {all.Where(held => !held.IsWriter).MostAtOnce()} concurrently; longest wait {all.Max(held => held.Waited).TotalMilliseconds:0} ms");
+            var readers = all.Where(held => !held.IsWriter).ToArray();
+            var maxWait = all.Max(held => held.Waited);
+            output.WriteLine($"{all.Length - readers.Length} writers, {readers.Length} readers, {readers.MostAtOnce()} concurrently");
+            output.WriteLine($"longest wait {maxWait.TotalMilliseconds:0} ms");
             await server.UntilNothingIsLeftAsync();
         }
         finally
@@ -76,7 +80,8 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     // Regardless of machine speed, a starved kind either has no lease in one half of the run or waits many times longer than the other kind.
     private static void ShouldNotStarve(IReadOnlyCollection<Held> all)
     {
-        var (readers, writers) = (all.Where(held => !held.IsWriter).ToArray(), all.Where(held => held.IsWriter).ToArray());
+        var readers = all.Where(held => !held.IsWriter).ToArray();
+        var writers = all.Where(held => held.IsWriter).ToArray();
         var middle = all.Min(held => held.From) / 2 + all.Max(held => held.From) / 2;
         foreach (var kind in (Held[][])[readers, writers])
         {

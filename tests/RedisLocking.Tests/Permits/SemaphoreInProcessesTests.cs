@@ -54,7 +54,8 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     // On an idle machine, this takes less than the TTL plus one second.
     private async Task AllPermitsAreBackAsync(Peer peer, long since)
     {
-        var all = await Task.WhenAll(Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithPatience();
+        var all = await Task.WhenAll(
+            Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithPatience();
         var passed = TimeProvider.System.GetElapsedTime(since);
         output.WriteLine($"all permits were back after {passed.TotalMilliseconds:0} ms");
         passed.ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(10));

@@ -10,7 +10,8 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
     public async Task Two_providers_that_disagree_on_a_semaphores_size_are_told_once_each()
     {
         var prefix = Providers.NewPrefix();
-        var (olderLog, newerLog) = (new RecordedLog(LogLevel.Warning), new RecordedLog(LogLevel.Warning));
+        var olderLog = new RecordedLog(LogLevel.Warning);
+        var newerLog = new RecordedLog(LogLevel.Warning);
         await using var older = Open(prefix, olderLog);
 
         // The newer of two providers is determined by the clock, with millisecond resolution.

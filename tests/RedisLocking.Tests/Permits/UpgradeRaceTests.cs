@@ -49,7 +49,8 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
 
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
-        (await Server.LeftAsync(Key, reader.LeaseId)).ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a TTL as short as the handoff window would expire while the reader holds the lock");
+        (await Server.LeftAsync(Key, reader.LeaseId))
+            .ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a TTL as short as the handoff window would expire while the reader holds the lock");
         _b.Network.PassReplies();
         await StillReadsAsync(reader);
     }

@@ -39,7 +39,8 @@ public sealed class LateVoteTests
         const string id = "v1/here/1/aaa/1";
         await using var redis = await RedisServer.StartAsync();
         await redis.CliAsync("SET", Key, id);
-        var (clock, keys) = (new MonotonicClock(TimeProvider.System), new KeySpace("locks"));
+        var clock = new MonotonicClock(TimeProvider.System);
+        var keys = new KeySpace("locks");
         using var metrics = new LockMetrics(factory: null);
         using var host = new LeaseHost(clock, metrics, NullLogger.Instance);
         await using var connection = RedisConnection.To(redis.ConnectionString, clock, NullLogger.Instance);

@@ -12,7 +12,8 @@ public sealed class QuorumTests
     public async Task One_holds_and_the_other_is_refused_until_it_releases_and_tokens_rise()
     {
         await using var servers = await FiveServers.StartAsync();
-        var (first, second) = (servers.Open(), servers.Open());
+        var first = servers.Open();
+        var second = servers.Open();
         var last = default(FencingToken);
         for (var round = 0; round < 20; round++)
         {
@@ -44,7 +45,9 @@ public sealed class QuorumTests
     public async Task A_release_in_another_logical_database_serves_nobody_here()
     {
         await using var servers = await FiveServers.StartAsync(initialized: false);
-        var (staging, production, waiter) = (Open(1), Open(2), Open(2));
+        var staging = Open(1);
+        var production = Open(2);
+        var waiter = Open(2);
         await staging.InitializeAsync();
         await production.InitializeAsync();
         var staged = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -61,7 +64,8 @@ public sealed class QuorumTests
         await real.ReleaseAsync().WithPatience();
         await using var next = await waiting.WithPatience();
 
-        RedisQuorumLockProvider Open(int database) => servers.Open(options => options.Quorum = [.. options.Quorum.Select(server => $"{server},defaultDatabase={database}")]);
+        RedisQuorumLockProvider Open(int database) =>
+            servers.Open(options => options.Quorum = [.. options.Quorum.Select(server => $"{server},defaultDatabase={database}")]);
     }
 
     [Fact]
@@ -85,7 +89,8 @@ public sealed class QuorumTests
     public async Task With_two_of_five_dead_locks_are_held_renewed_waited_for_and_released()
     {
         await using var servers = await FiveServers.StartAsync();
-        var (first, second) = (servers.Open(), servers.Open());
+        var first = servers.Open();
+        var second = servers.Open();
         await servers.Servers[0].KillAsync();
         await servers.Servers[3].KillAsync();
 
@@ -141,8 +146,10 @@ public sealed class QuorumTests
         Should.Throw<NotSupportedException>(() => locks.WriteLock("catalog")).Message.ShouldContain("only mutexes");
         Should.Throw<NotSupportedException>(() => locks.Job("report")).Message.ShouldContain("only mutexes");
         Should.Throw<NotSupportedException>(() => locks.Semaphore("smtp", 5)).Message.ShouldContain("only mutexes");
-        (await Should.ThrowAsync<NotSupportedException>(async () => await locks.OpenSessionAsync(TimeSpan.FromSeconds(5)))).Message.ShouldContain("only mutexes");
-        Should.Throw<ArgumentException>(() => locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromHours(1) })).Message.ShouldContain("RestartHoldOff");
+        (await Should.ThrowAsync<NotSupportedException>(async () => await locks.OpenSessionAsync(TimeSpan.FromSeconds(5))))
+            .Message.ShouldContain("only mutexes");
+        Should.Throw<ArgumentException>(() => locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }))
+            .Message.ShouldContain("RestartHoldOff");
     }
 
     // Check all servers, because a server that didn't vote for the holder has no lock to queue for.

@@ -194,7 +194,8 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     /// <summary>Starts an acquire that Redis grants, and holds back its acknowledgment.</summary>
-    private async Task<Task<ILockLease>> GrantedAsync(TimeSpan wait, TimeSpan? ttl = null, RedisLockProvider? locks = null, CancellationToken cancellationToken = default)
+    private async Task<Task<ILockLease>> GrantedAsync(
+        TimeSpan wait, TimeSpan? ttl = null, RedisLockProvider? locks = null, CancellationToken cancellationToken = default)
     {
         _network.HoldReplies();
         var before = _network.ScriptCalls;

@@ -18,7 +18,8 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     {
         await using var locks = Acknowledging(TimeSpan.FromSeconds(5));
 
-        var leases = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => OutsideOfTheFlow.RunAsync(() => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())));
+        var leases = await Task.WhenAll(
+            Enumerable.Range(0, 60).Select(number => OutsideOfTheFlow.RunAsync(() => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())));
 
         foreach (var lease in leases)
             (await ValueOnReplicaAsync(lease.Name.Value)).ShouldBe(lease.LeaseId);
@@ -76,7 +77,9 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
         await GrantsAsync(locks, Names[1..]);
 
         // Another test might have moved one slot away.
-        await Eventually.BecomesTrueAsync(async () => (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Items.Count >= (RedisCluster.Slots / 3) - 1, "all slots of the node wait");
+        await Eventually.BecomesTrueAsync(
+            async () => (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Items.Count >= (RedisCluster.Slots / 3) - 1,
+            "all slots of the node are held off");
         var mark = (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Texts[0]!;
         await promoted.CliAsync("SET", mark, (await promoted.CliAsync("GET", mark)).Text!.Split('/')[0] + "/0");
         await GrantsAsync(locks, mark.Split('{', '}')[1]);
@@ -87,7 +90,8 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     private async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
         var promoted = await Cluster.SwitchOverAsync(primary);
-        await Eventually.BecomesTrueAsync(async () => (await promoted.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal), "the previous primary is a replica");
+        await Eventually.BecomesTrueAsync(async () => (await promoted.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal),
+            "the previous primary is a replica");
         return promoted;
     }
 
@@ -104,7 +108,8 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
             await (await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience()).DisposeAsync();
     }
 
-    private static Task<bool> IsGrantedAsync(RedisLockProvider locks, string name) => GrantsAsync(locks, name).ContinueWith(granted => granted.Exception is null, TaskScheduler.Default);
+    private static Task<bool> IsGrantedAsync(RedisLockProvider locks, string name) =>
+        GrantsAsync(locks, name).ContinueWith(granted => granted.Exception is null, TaskScheduler.Default);
 
     private RedisLockProvider Acknowledging(TimeSpan patience) => Open(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, patience));
 
@@ -121,7 +126,8 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     {
         public RedisCluster Cluster { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync() => Cluster = await RedisCluster.StartAsync(primaries: 3, withReplicas: true, nodeTimeout: TimeSpan.FromSeconds(15));
+        public async ValueTask InitializeAsync() =>
+            Cluster = await RedisCluster.StartAsync(primaries: 3, withReplicas: true, nodeTimeout: TimeSpan.FromSeconds(15));
 
         public ValueTask DisposeAsync() => Cluster.DisposeAsync();
     }

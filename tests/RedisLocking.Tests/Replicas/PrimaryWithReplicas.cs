@@ -30,7 +30,8 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
     /// <summary>Opens a provider that requires the specified number of acknowledgments, with a generous replica timeout by default.</summary>
     public RedisLockProvider Open(int replicaAcks, Action<RedisLockOptions>? configure = null) => Providers.Open(Primary, options =>
     {
-        (options.ReplicaAcks, options.ReplicaTimeout) = (replicaAcks, TimeSpan.FromSeconds(3));
+        options.ReplicaAcks = replicaAcks;
+        options.ReplicaTimeout = TimeSpan.FromSeconds(3);
         configure?.Invoke(options);
     });
 
@@ -38,7 +39,8 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
     public async Task<int> CallsAsync(string command)
     {
         var statistics = RedisInfo.Fields(await Primary.CliAsync("INFO", "commandstats"));
-        return statistics.TryGetValue($"cmdstat_{command}", out var counts) ? int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture) : 0;
+        return statistics.TryGetValue($"cmdstat_{command}", out var counts)
+            ? int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture) : 0;
     }
 
     /// <summary>Waits until no lock is held, waited for, or being released.</summary>
@@ -67,7 +69,8 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
         string[] common = ["--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"];
         _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = common }));
         for (var replica = 0; replica < 2; replica++)
-            _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = [.. common, "--replicaof", "127.0.0.1", Primary.Port.ToString(CultureInfo.InvariantCulture)] }));
+            _servers.Add(await RedisServer.StartAsync(
+                new RedisServerOptions { ExtraArguments = [.. common, "--replicaof", "127.0.0.1", Primary.Port.ToString(CultureInfo.InvariantCulture)] }));
         await UntilReplicasFollowAsync();
     }
 }

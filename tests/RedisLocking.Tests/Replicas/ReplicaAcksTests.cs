@@ -47,7 +47,9 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
             _servers.Replicas[1].Pause();
             Volatile.Write(ref waits, await _servers.CallsAsync("wait"));
         });
-        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || (Volatile.Read(ref waits) is > 0 and var before && await _servers.CallsAsync("wait") >= before + 2), "the acknowledgment is retried");
+        await Eventually.BecomesTrueAsync(
+            async () => call.IsCompleted || (Volatile.Read(ref waits) is > 0 and var before && await _servers.CallsAsync("wait") >= before + 2),
+            "the acknowledgment is retried");
         call.IsCompleted.ShouldBeFalse();
 
         _servers.Replicas[1].Resume();
@@ -126,7 +128,8 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         var reader = (IReadWriteLease)await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         _servers.Replicas[0].Pause();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience())).Message.ShouldContain("1 of 2 replicas");
+        (await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience()))
+            .Message.ShouldContain("1 of 2 replicas");
 
         reader.ThrowIfLost();
         await using var one = Providers.Open(_servers.Primary);
@@ -141,7 +144,8 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     [Fact]
     public async Task A_handle_that_is_not_acknowledged_is_given_to_nobody()
     {
-        await using var locks = _servers.Open(replicaAcks: 2, options => (options.ReplicaTimeout, options.OperationDeadline) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
+        await using var locks = _servers.Open(
+            replicaAcks: 2, options => (options.ReplicaTimeout, options.OperationDeadline) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
         var lease = await locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
         _servers.Replicas[0].Pause();
 
@@ -193,5 +197,6 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         (await _servers.Primary.KeysAsync()).ShouldBe(["locks:token"]);
     }
 
-    private RedisLockProvider OpenHasty(int milliseconds) => _servers.Open(replicaAcks: 2, options => options.ReplicaTimeout = TimeSpan.FromMilliseconds(milliseconds));
+    private RedisLockProvider OpenHasty(int milliseconds) =>
+        _servers.Open(replicaAcks: 2, options => options.ReplicaTimeout = TimeSpan.FromMilliseconds(milliseconds));
 }

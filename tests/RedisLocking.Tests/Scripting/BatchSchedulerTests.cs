@@ -53,7 +53,8 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     [Fact]
     public async Task Calls_of_all_kinds_leave_together()
     {
-        var (first, second) = (await _peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).WithPatience(), await _peer.Locks.Mutex("second").AcquireAsync(TimeSpan.Zero).WithPatience());
+        var first = await _peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var second = await _peer.Locks.Mutex("second").AcquireAsync(TimeSpan.Zero).WithPatience();
         HoldReplies();
         Acquire(4);
 
@@ -125,7 +126,8 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
 
     private void HoldReplies()
     {
-        (_acquiresBefore, _releasesBefore) = (AllSizes("acquire").Length, AllSizes("release").Length);
+        _acquiresBefore = AllSizes("acquire").Length;
+        _releasesBefore = AllSizes("release").Length;
         _peer.Network.HoldReplies();
     }
 

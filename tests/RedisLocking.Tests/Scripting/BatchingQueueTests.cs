@@ -121,7 +121,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         await Server.CliAsync("DEL", "short:{n20}");
         await leases[20].UntilLostAsync(TimeSpan.FromSeconds(30));
 
-        await Eventually.BecomesTrueAsync(() => renewing.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 2 * Count, "all were renewed");
+        await Eventually.BecomesTrueAsync(
+            () => renewing.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 2 * Count, "all were renewed");
         leases.Where((_, index) => index != 20).ShouldAllBe(lease => !lease.Lost.IsCancellationRequested);
         await ReleaseAsync(leases);
     }
@@ -149,7 +150,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         return acquires;
     }
 
-    private static Task ReleaseAsync(IEnumerable<ILockLease?> leases) => Task.WhenAll(leases.OfType<ILockLease>().Select(lease => lease.DisposeAsync().AsTask())).WithPatience();
+    private static Task ReleaseAsync(IEnumerable<ILockLease?> leases) =>
+        Task.WhenAll(leases.OfType<ILockLease>().Select(lease => lease.DisposeAsync().AsTask())).WithPatience();
 
     private double LargestCall(string operation) => _peer.Measured.Max("redislocking.call.locks", $"redislocking.operation={operation}");
 }

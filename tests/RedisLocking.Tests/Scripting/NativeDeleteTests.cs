@@ -35,7 +35,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         _delete.Command = command;
         var locks = await OpenWithCommandAsync();
-        var (calls, all) = (_delete.Calls, Network.ScriptCalls);
+        var calls = _delete.Calls;
+        var all = Network.ScriptCalls;
 
         await TakeAndReleaseAsync(locks);
 
@@ -79,7 +80,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task After_a_refusal_the_script_releases_and_only_a_lasting_one_ends_the_use(string error, int expected)
     {
         var locks = await OpenWithCommandAsync();
-        var (calls, questions) = (_delete.Calls, _delete.Questions);
+        var calls = _delete.Calls;
+        var questions = _delete.Questions;
         _delete.Error = error;
 
         for (var round = 0; round < 3; round++)
@@ -290,7 +292,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
             Network.Endpoint,
             options =>
             {
-                (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall);
+                options.KeyPrefix = _prefix;
+                options.OperationDeadline = Patience.ForCall;
                 configure?.Invoke(options);
             },
             time ?? _time));

@@ -14,9 +14,12 @@ public sealed class ScriptLineTests
     private static readonly RedisScript Force = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
 
     [Theory]
-    [InlineData("ERR Error running script (call to f_db8d): @user_script:#: user_script:#: attempt to index", "ERR Error running script (call to f_db8d): #: #: attempt to index")] // 5 and 6
+    // 5 and 6
+    [InlineData("ERR Error running script (call to f_db8d): @user_script:#: user_script:#: attempt to index",
+        "ERR Error running script (call to f_db8d): #: #: attempt to index")]
     [InlineData("@user_script: #: Wrong number of args calling Redis command", "#: Wrong number of args calling Redis command")] // redis.pcall below 7
-    [InlineData("ERR user_script:#: attempt to index script: db8d, on @user_script:#.", "ERR #: attempt to index script: db8d, on #.")] // 7 and later, and Valkey
+    // 7 and later, and Valkey
+    [InlineData("ERR user_script:#: attempt to index script: db8d, on @user_script:#.", "ERR #: attempt to index script: db8d, on #.")]
     [InlineData("user_script:#: attempt to index", "#: attempt to index")] // returned by a script that has caught it
     public void The_format_of_each_server_is_translated(string answer, string translated)
     {
@@ -56,7 +59,8 @@ public sealed class ScriptLineTests
         await using var connection = RedisConnection.To(server.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
-        var failure = await Should.ThrowAsync<StoreFailure>(() => runner.RunAsync(Force, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
+        var failure = await Should.ThrowAsync<StoreFailure>(
+            () => runner.RunAsync(Force, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
 
         failure.Message.ShouldContain($"{PlaceOf("tonumber(ARGV[7])", "Mutexes/force.lua")}: attempt to compare");
         failure.Message.ShouldNotContain("user_script");
@@ -66,7 +70,8 @@ public sealed class ScriptLineTests
     public async Task An_error_of_a_batch_names_the_file_and_line()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--rename-command", "PTTL", "RENAMED"] });
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
         await server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Acquire.Text);
         await server.CliAsync("SET", "locks:{job}", "v1/other/1");
 

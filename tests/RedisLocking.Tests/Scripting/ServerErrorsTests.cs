@@ -13,7 +13,8 @@ public sealed class ServerErrorsTests
 {
     [Theory]
     [InlineData("READONLY You can't write against a read only replica.")] // Redis 7 and later, and Valkey
-    [InlineData("ERR Error running script (call to f_db8d): @user_script:1: @user_script: 1: -READONLY You can't write against a read only replica.")] // redis.call below 7
+    // redis.call below 7
+    [InlineData("ERR Error running script (call to f_db8d): @user_script:1: @user_script: 1: -READONLY You can't write against a read only replica.")]
     [InlineData("@user_script: 32: -READONLY You can't write against a read only replica.")] // redis.pcall below 7
     [InlineData("@user_script: 32: -NOREPLICAS Not enough good replicas to write.")]
     [InlineData("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")]
@@ -64,22 +65,28 @@ public sealed class ServerErrorsTests
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'zpopmin' command or its subcommand")] // 6.0 to 7.0
     [InlineData("NOPERM User default has no permissions to run the 'zpopmin' command")] // 7.2 and later, and Valkey
-    [InlineData("ERR ACL failure in script: User default has no permissions to run the 'zpopmin' command script: HASH, on @user_script:LINE.")] // 7.2 and later, and Valkey
+    // 7.2 and later, and Valkey
+    [InlineData("ERR ACL failure in script: User default has no permissions to run the 'zpopmin' command script: HASH, on @user_script:LINE.")]
     [InlineData("ERR The user executing the script can't run this command or subcommand script: HASH, on @user_script:LINE.")] // 7.0
-    [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")] // 6.0 and 6.2
+    // 6.0 and 6.2
+    [InlineData(
+        "ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")]
     public void A_missing_permission_is_named(string answer) =>
-        ServerErrors.ToFailure(Answered(Located(answer, MutexScripts.All.Release, "redis.call('ZPOPMIN'"))).Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
+        ServerErrors.ToFailure(Answered(Located(answer, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))
+            .Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
 
     [Fact]
     public void A_missing_permission_of_another_script_is_told_without_a_name() =>
-        ServerErrors.ToFailure(Answered("ERR The user executing the script can't run this command or subcommand script: 0123456789012345678901234567890123456789, on @user_script:1."))!
+        ServerErrors.ToFailure(Answered(
+            "ERR The user executing the script can't run this command or subcommand script: 0123456789012345678901234567890123456789, on @user_script:1."))!
             .Message.ShouldStartWith("the Redis user lacks a permission (docs/redis.md");
 
     [Theory]
     [InlineData("ERR This Redis command is not allowed from script script: HASH, on @user_script:LINE.")] // 7.0 and later
     [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")] // below 7
     public void A_command_that_the_server_refuses_in_scripts_is_named(string answer) =>
-        ServerErrors.ToFailure(Answered(Located(answer, QuorumScripts.Admit, "redis.call('TIME'"))).Message.ShouldStartWith("this server allows no TIME in scripts; Redis answered");
+        ServerErrors.ToFailure(Answered(Located(answer, QuorumScripts.Admit, "redis.call('TIME'")))
+            .Message.ShouldStartWith("this server allows no TIME in scripts; Redis answered");
 
     [Theory]
     [InlineData("OOM command not allowed when used memory > 'maxmemory'.", "Redis has reached its maxmemory: raise it")]
@@ -97,14 +104,16 @@ public sealed class ServerErrorsTests
     // Applies to Redis 5 through 6.2.
     [Fact]
     public void A_server_that_replicates_scripts_as_a_whole_is_told_as_that() =>
-        ServerErrors.ToFailure(Answered("ERR Error running script (call to f_db8d): @user_script:38: @user_script: 38: Write commands not allowed after non deterministic commands."))!
+        ServerErrors.ToFailure(Answered(
+            "ERR Error running script (call to f_db8d): @user_script:38: @user_script: 38: Write commands not allowed after non deterministic commands."))!
             .Message.ShouldStartWith("Redis has the setting 'lua-replicate-commands no'");
 
     private static string Located(string answer, RedisScript script, string call)
     {
         var line = Array.FindIndex(script.Text.Split('\n'), one => one.Contains(call, StringComparison.Ordinal)) + 1;
         line.ShouldBePositive();
-        return answer.Replace("HASH", Convert.ToHexStringLower(script.Hash), StringComparison.Ordinal).Replace("LINE", line.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
+        return answer.Replace("HASH", Convert.ToHexStringLower(script.Hash), StringComparison.Ordinal)
+            .Replace("LINE", line.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
     }
 
     // Client 2.7 has only these constructors, which 3.x marks as obsolete.

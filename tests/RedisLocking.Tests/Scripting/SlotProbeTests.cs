@@ -89,8 +89,11 @@ public sealed class SlotProbeTests
     [Fact]
     public async Task The_late_answer_of_an_earlier_server_does_not_stay()
     {
-        var (cluster, client, late) = (new ClusterDetection(), Substitute.For<IConnectionMultiplexer>(), new TaskCompletionSource<RedisResult>());
-        var (probe, accepted) = (new SlotProbe(cluster, new KeySpace("locks")), Task.FromResult(RedisResult.Create((RedisValue)1)));
+        var cluster = new ClusterDetection();
+        var client = Substitute.For<IConnectionMultiplexer>();
+        var late = new TaskCompletionSource<RedisResult>();
+        var probe = new SlotProbe(cluster, new KeySpace("locks"));
+        var accepted = Task.FromResult(RedisResult.Create((RedisValue)1));
         client.GetDatabase().ExecuteAsync("EVAL", Arg.Any<ICollection<object>>(), Arg.Any<CommandFlags>()).Returns(late.Task, accepted);
         cluster.Learn(isCluster: true);
         for (var server = 0; server < 2; server++)
@@ -135,7 +138,8 @@ public sealed class SlotProbeTests
             OperationDeadline = Patience.ForCall,
         });
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync().WithPatience())).Message.ShouldContain("a quorum needs servers without hash slots");
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync().WithPatience()))
+            .Message.ShouldContain("a quorum needs servers without hash slots");
     }
 
     private static async Task<FencingToken> TakeAsync(RedisLockProvider locks, string name)

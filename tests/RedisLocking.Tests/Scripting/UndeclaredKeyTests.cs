@@ -99,5 +99,6 @@ public sealed class UndeclaredKeyTests
         (await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Administration.FindAsync("order"))).Message.ShouldContain("+zcard");
     }
 
-    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
+    private static RedisLockProvider Open(string connectionString) =>
+        Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
 }

@@ -26,7 +26,8 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         await using var peer = await Peer.OpenAsync(Server, time: time);
         var session = await peer.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var (sessionLost, leaseLost) = (session.Lost, lease.Lost);
+        var sessionLost = session.Lost;
+        var leaseLost = lease.Lost;
         Server.Pause();
         try
         {

@@ -115,7 +115,8 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     [Fact]
     public async Task An_administrator_finds_it_free_and_has_nothing_to_take_away()
     {
-        (await _others.Administration.FindAsync("order:42").WithPatience()).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull().ShouldBeLessThanOrEqualTo(Long);
+        (await _others.Administration.FindAsync("order:42").WithPatience()).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull()
+            .ShouldBeLessThanOrEqualTo(Long);
         await Server.DeleteSessionAsync(_prefix);
 
         (await _others.Administration.FindAsync("order:42").WithPatience()).ShouldBeNull();
@@ -131,7 +132,8 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         await Server.DeleteSessionAsync(_prefix);
 
         foreach (var wait in new[] { TimeSpan.Zero, Long })
-            (await Should.ThrowAsync<LockLostException>(() => _session.Mutex("order:43").AcquireAsync(wait).WithPatience())).Message.ShouldContain("session is lost");
+            (await Should.ThrowAsync<LockLostException>(() => _session.Mutex("order:43").AcquireAsync(wait).WithPatience()))
+                .Message.ShouldContain("session is lost");
 
         await lost.CancelledAsync();
         await _orphan.Lost.CancelledAsync();

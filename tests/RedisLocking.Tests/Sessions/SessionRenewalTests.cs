@@ -13,7 +13,8 @@ public sealed class SessionRenewalTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
         await using var session = await locks.OpenSessionAsync(TimeSpan.FromSeconds(6)).AsTask().WithPatience();
-        var leases = await Task.WhenAll(Enumerable.Range(0, 5_000).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+        var leases = await Task.WhenAll(
+            Enumerable.Range(0, 5_000).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
         var key = await server.SessionKeyAsync();
 
         // Each lease is confirmed until the first renewal that occurs a TTL after its acquisition, which is the fourth renewal.

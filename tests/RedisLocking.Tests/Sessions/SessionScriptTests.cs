@@ -166,7 +166,8 @@ public sealed class SessionScriptTests : IAsyncLifetime
 
     private Task<RedisReply> OpenAsync(string id, TimeSpan ttl) => Server.CliAsync("SET", KeyOf(id), "v1/here/1/aaa/0", "PX", $"{ttl.TotalMilliseconds:0}");
 
-    private Task<RedisReply> HoldAsync(string value, TimeSpan? ttl = null) => Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
+    private Task<RedisReply> HoldAsync(string value, TimeSpan? ttl = null) =>
+        Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
 
     private Task<AskReply> AskAsync(LockStore store, string id, bool joins = true) =>
         store.AskAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + Patience.ForCall);

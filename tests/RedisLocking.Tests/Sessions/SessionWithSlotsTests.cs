@@ -25,7 +25,8 @@ public sealed class SessionWithSlotsTests
         await Task.Delay(Short * 1.2);
         lease.ThrowIfLost();
         (await others.Mutex("order").TryAcquireAsync()).ShouldBeNull();
-        (await others.Administration.ListAllAsync().ToListAsync()).ShouldHaveSingleItem().Holders[0].ExpiresIn.ShouldNotBeNull().ShouldBeLessThanOrEqualTo(Short);
+        (await others.Administration.ListAllAsync().ToListAsync()).ShouldHaveSingleItem().Holders[0].ExpiresIn.ShouldNotBeNull()
+            .ShouldBeLessThanOrEqualTo(Short);
 
         locks.Dispose();
 
@@ -90,7 +91,8 @@ public sealed class SessionWithSlotsTests
     public async Task A_lease_guards_a_transaction_in_its_slot()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
-        await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync($"{redis.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
+        await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(
+            $"{redis.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
         using var locks = Open(redis.ConnectionString);
         await using var session = await locks.OpenSessionAsync(Long);
         var lease = await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
@@ -114,7 +116,8 @@ public sealed class SessionWithSlotsTests
 
         // The shard that has these locks reports that the session key is missing.
         foreach (var one in new[] { others.Mutex("closed"), others.WriteLock("closed"), others.AllOf("closed", "forced") })
-            (await Should.ThrowAsync<LockUnavailableException>(async () => await one.AcquireAsync(Long))).Message.ShouldContain("before the server had hash slots");
+            (await Should.ThrowAsync<LockUnavailableException>(async () => await one.AcquireAsync(Long)))
+                .Message.ShouldContain("before the server had hash slots");
         (await others.Administration.ListAllAsync().CountAsync()).ShouldBe(2);
         (await others.Administration.ForceReleaseAsync("forced")).ShouldNotBeNull();
 
@@ -131,5 +134,6 @@ public sealed class SessionWithSlotsTests
         await next.AllOf(next.Mutex("closed"), next.Mutex("forced")).AcquireAsync(TimeSpan.Zero);
     }
 
-    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
+    private static RedisLockProvider Open(string connectionString) =>
+        Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
 }

@@ -76,7 +76,8 @@ public sealed class AbandonedAskTests : DedicatedRedisTestBase
         const string id = "v1/host/1/random/1";
         await Server.CliAsync("SET", Key, id, "PX", "600000");
 
-        await Server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
+        await Server.CliAsync(
+            "EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 60_000);
     }

@@ -307,7 +307,8 @@ public sealed class AskScriptTests : IAsyncLifetime
 
         await server.CliAsync("CONFIG", "RESETSTAT");
         await server.CliAsync(
-            ["EVAL", MutexScripts.All.Stay.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000", .. locks.Select(_ => Id("oaa", 1))]);
+            ["EVAL", MutexScripts.All.Stay.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000",
+                .. locks.Select(_ => Id("oaa", 1))]);
 
         // The four additional commands are RESETSTAT, EVAL, MGET, and PUBSUB.
         (await server.CliAsync("INFO", "stats")).Text.ShouldNotBeNull().ShouldContain($"total_commands_processed:{(3 * 256) + 4}\r");

@@ -56,10 +56,12 @@ public sealed class HandedLeaseTests : UnansweredTests
     [Fact]
     public async Task A_hold_near_its_longest_time_gets_the_full_TTL_before_it_passes_inside_the_process()
     {
-        var (time, longest) = (new ManualTime(), TimeSpan.FromSeconds(10));
+        var time = new ManualTime();
+        var longest = TimeSpan.FromSeconds(10);
         await using var peer = await Peer.OpenAsync(Server, configure: options => (options.MaxHold, options.LocalPassBudget) = (longest, longest), time: time);
         var holder = await Others.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var (first, second) = (peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask(), peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask());
+        var first = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
+        var second = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
         await peer.UntilJoinedAsync();
         await holder.DisposeAsync();
         var lease = await first.WithPatience();

@@ -51,7 +51,8 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var place = (await server.UntilQueuedAsync(Key))[0];
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZSCORE", $"{Key}:queue", place)).Text == "1", "the queue entry is marked as unsubscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await server.CliAsync("ZSCORE", $"{Key}:queue", place)).Text == "1", "the queue entry is marked as unsubscribed");
 
         var began = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();

@@ -37,7 +37,8 @@ public sealed class MissingPermissionTests : IAsyncLifetime
             var name = $"without {missing}";
             var holder = await AcquireAsync(a, sessionOfA, kind, name).WithPatience();
             var waiting = AcquireAsync(b, sessionOfB, kind == "reader" ? "writer" : kind, name);
-            await Eventually.BecomesTrueAsync(async () => (await _redis.Administrator.SendAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the other one waits");
+            await Eventually.BecomesTrueAsync(
+                async () => (await _redis.Administrator.SendAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the other one waits");
 
             await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", $"-{missing}");
             try

@@ -115,7 +115,9 @@ public sealed class OutageTests
         await using var peer = await Peer.OpenAsync(server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(8));
         await peer.CutOffAsync();
         await Eventually.BecomesTrueAsync(
-            async () => (await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask())).Message.Contains("no connection", StringComparison.Ordinal),
+            async () =>
+                (await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask()))
+                    .Message.Contains("no connection", StringComparison.Ordinal),
             "the client has detected the outage");
         var before = Calls();
 

@@ -53,7 +53,8 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     /// <summary>Opens a peer without waiting for its subscription.</summary>
-    public static async Task<Peer> OpenUnheardAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
+    public static async Task<Peer> OpenUnheardAsync(
+        RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
         foreach (var script in Scripts)
             await server.CliAsync("SCRIPT", "LOAD", script.Text);
@@ -67,16 +68,19 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     /// <summary>Returns the number of handoffs of the specified type to waiters in this process: local, remote, or promoted.</summary>
-    public double HandOffs(string how, string kind = "mutex") => Measured.Sum("redislocking.handoffs", $"redislocking.handoff={how} redislocking.lock.kind={kind}");
+    public double HandOffs(string how, string kind = "mutex") =>
+        Measured.Sum("redislocking.handoffs", $"redislocking.handoff={how} redislocking.lock.kind={kind}");
 
     /// <summary>Waits until the process has recorded that it joined a queue the specified number of times.</summary>
     public Task UntilJoinedAsync(int times = 1, string kind = "mutex") => Eventually.BecomesTrueAsync(
-        () => Measured.Count("redislocking.queue.length", $"redislocking.lock.kind={kind} redislocking.queue=remote") >= times, "the process has joined the queue");
+        () => Measured.Count("redislocking.queue.length", $"redislocking.lock.kind={kind} redislocking.queue=remote") >= times,
+        "the process has joined the queue");
 
     /// <summary>Starts waiting for a held mutex as if on a slow network, so that the next scheduled call is a poll rather than a keep-alive.</summary>
     public async Task<Task<ILockLease>> JoinSlowlyAsync(Func<ValueTask<ILockLease>> wait)
     {
-        var (calls, bytes) = (Network.ScriptCalls, Network.BytesToServer);
+        var calls = Network.ScriptCalls;
+        var bytes = Network.BytesToServer;
         Network.HoldReplies();
         var waiting = wait().AsTask();
         await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls && Network.BytesToServer > bytes, "the attempt has reached the server");

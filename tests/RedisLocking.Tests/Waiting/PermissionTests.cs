@@ -106,7 +106,9 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => rule != $"+{missing}"));
         await using var locks = Open();
 
-        foreach (var one in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.WriteLock("prices"), locks.Semaphore("smtp", 2), locks.AllOf("a", "b")])
+        IDistributedLock[] everyKind =
+            [locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.WriteLock("prices"), locks.Semaphore("smtp", 2), locks.AllOf("a", "b")];
+        foreach (var one in everyKind)
         {
             try
             {
@@ -175,7 +177,8 @@ public sealed class PermissionTests : IAsyncLifetime
             (await b.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("a");
 
         await using var permit = await a.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Should.ThrowAsync<LockUnavailableException>(() => b.Mutex("smtp").TryAcquireAsync().WithPatience())).Message.ShouldContain("is held as a semaphore");
+        (await Should.ThrowAsync<LockUnavailableException>(() => b.Mutex("smtp").TryAcquireAsync().WithPatience()))
+            .Message.ShouldContain("is held as a semaphore");
         await using var both = await b.AllOf(b.Semaphore("smtp", 2), b.Mutex("order:42")).AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
@@ -198,7 +201,8 @@ public sealed class PermissionTests : IAsyncLifetime
         using var client = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         await using var locks = new RedisLockProvider(client);
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).ReleaseAsync().WithPatience();
-        await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "it has subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "it has subscribed");
     }
 
     /// <summary>Revokes the channel permission, which drops the subscriptions, and then restores it so that the next poll resubscribes.</summary>
@@ -207,12 +211,14 @@ public sealed class PermissionTests : IAsyncLifetime
         await NothingOfOursWasRefusedAsync();
         await Administrator.SendAsync("ACL", "SETUSER", "default", "resetchannels");
         await Eventually.BecomesTrueAsync(
-            async () => (await Administrator.SendAsync("ACL", "LOG")).ToString().Contains("locks:wake:", StringComparison.Ordinal), "a subscription was rejected");
+            async () => (await Administrator.SendAsync("ACL", "LOG")).ToString().Contains("locks:wake:", StringComparison.Ordinal),
+            "a subscription was rejected");
 
         // Both clients resubscribe to their two channels when they reconnect. The waiter also resubscribes whenever a poll reports no subscriber.
         await Eventually.BecomesTrueAsync(async () => await CommandsAsync("subscribe", "rejected_calls") > 4, "a poll reported no subscriber");
         await Administrator.SendAsync("ACL", "SETUSER", "default", "&locks:wake:*");
-        await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 0, "a subscription was restored");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 0, "a subscription was restored");
         await Administrator.SendAsync("ACL", "LOG", "RESET");
     }
 

@@ -252,7 +252,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         _time.Advance(Step + TimeSpan.FromMilliseconds(10));
         _quiet.Network.PassReplies();
 
-        await Eventually.BecomesTrueAsync(() => _quiet.Measured.Sum("redislocking.call.locks", "redislocking.operation=stay") >= Locks, "each queue entry was kept alive");
+        await Eventually.BecomesTrueAsync(
+            () => _quiet.Measured.Sum("redislocking.call.locks", "redislocking.operation=stay") >= Locks, "each queue entry was kept alive");
         (_quiet.Network.ScriptCalls - before).ShouldBeLessThan(20);
     }
 

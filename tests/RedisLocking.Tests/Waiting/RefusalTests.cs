@@ -53,7 +53,8 @@ public sealed class RefusalTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_refusal_hints_at_the_end_of_the_holder_here()
     {
-        await using var holder = await _here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) })
+            .AcquireAsync(TimeSpan.Zero).WithPatience();
 
         var conflict = await Should.ThrowAsync<LockConflictException>(() => _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience());
 
