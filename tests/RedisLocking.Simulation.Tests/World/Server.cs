@@ -12,7 +12,7 @@ internal sealed class Server : IHost
     private static readonly Interpreter Lua = new();
     private static readonly ConditionalWeakTable<string, string> OlderTexts = [];
 
-    // This also covers the clock interval during which tokens could repeat.
+    // A failover also takes long enough for the clock to pass the interval in which tokens could repeat.
     private static readonly TimeSpan ShortestFailover = TimeSpan.FromMilliseconds(5);
 
     private readonly Run _run;

@@ -15,7 +15,7 @@ public sealed class CompleteListTests
     [InlineData("elasticache-serverless")]
     public async Task All_shards_behind_an_endpoint_are_listed(string profile)
     {
-        await using var redis = await VendorRedis.StartAsync(VendorProfile.All.Single(one => one.Name == profile));
+        await using var redis = await VendorRedis.StartAsync(VendorProfile.All.Single(vendor => vendor.Name == profile));
         using var locks = Open(redis.ConnectionString);
         var names = await HoldAsync(locks, 30);
         await using var client = await ConnectAsync(redis.ConnectionString);
@@ -94,7 +94,7 @@ public sealed class CompleteListTests
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the new primary is found");
 
         var found = first.Locks.Select(one => one.Name.Value).Union(await ListAsync(locks, first.Next.ShouldNotBeNull()));
-        found.Where(one => one.StartsWith("order:", StringComparison.Ordinal)).ShouldBe(names, ignoreOrder: true);
+        found.Where(name => name.StartsWith("order:", StringComparison.Ordinal)).ShouldBe(names, ignoreOrder: true);
     }
 
     [Fact]

@@ -132,8 +132,8 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
             .Message.ShouldContain("1 of 2 replicas");
 
         reader.ThrowIfLost();
-        await using var one = Providers.Open(_servers.Primary);
-        await using (await one.ReadLock("catalog").AcquireAsync(Long).WithPatience())
+        await using var other = Providers.Open(_servers.Primary);
+        await using (await other.ReadLock("catalog").AcquireAsync(Long).WithPatience())
         {
         }
 

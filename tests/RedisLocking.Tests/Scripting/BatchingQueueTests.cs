@@ -71,7 +71,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
 
         var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
 
-        leases.Select((lease, index) => (Granted: lease != null, index)).ShouldAllBe(one => one.Granted == (one.index != InCompany));
+        leases.Select((lease, index) => (Granted: lease != null, index)).ShouldAllBe(result => result.Granted == (result.index != InCompany));
         await ReleaseAsync(leases);
     }
 
