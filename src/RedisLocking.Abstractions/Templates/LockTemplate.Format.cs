@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using RedisLocking.Names;
-using RedisLocking.Templates;
+using RedisLocking.Templates.Formatting;
 
 namespace RedisLocking;
 
@@ -27,7 +27,7 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
     {
-        var text = Fill(values, Usable);
+        var text = JoinTruncated(Modify(values, Usable));
         return Fits(text)
             ? new LockName(text)
             : throw new LockTemplateValueException(Longest(values), $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
@@ -43,13 +43,14 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName FormatAnyValue(params ReadOnlySpan<string?> values)
     {
-        var text = Fill(values, static (placeholder, value) => placeholder.Apply(IsUnicode(value) ? value : Repaired(value)));
+        var modified = Modify(values, static (placeholder, value) => placeholder.Apply(IsUnicode(value) ? value : Repaired(value)));
+        var text = JoinTruncated(modified);
         if (Fits(text))
             return new LockName(text);
 
         // An escaped value never has two percent signs in a row, so no shorter value gets this name.
         var kept = char.IsHighSurrogate(text[KeptCharacters - 1]) ? KeptCharacters - 1 : KeptCharacters;
-        return new LockName($"{text.AsSpan(0, kept)}%%{ValueModifiers.Hash(text)}");
+        return new LockName($"{text.AsSpan(0, kept)}%%{HashFullName(modified)}");
     }
 
     private static bool Fits(string name) => Encoding.UTF8.GetByteCount(name) <= LockName.MaxBytes;
@@ -70,7 +71,7 @@ public sealed partial class LockTemplate
         return usable.AsSpan().ContainsAny(Braces) ? throw new LockTemplateValueException(placeholder, "holds a brace") : usable;
     }
 
-    private string Fill(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
+    private string[] Modify(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
     {
         if (values.Length != _placeholders.Length)
         {
@@ -78,21 +79,47 @@ public sealed partial class LockTemplate
                 $"The lock template '{Text}' has {_placeholders.Length} placeholders; {values.Length} values were given.", nameof(values));
         }
 
-        if (_placeholders.Length == 0)
+        string[] modified = values.IsEmpty ? [] : new string[values.Length];
+        for (var index = 0; index < modified.Length; index++)
+        {
+            if (values[index] is not { } value || string.IsNullOrWhiteSpace(value))
+                throw new LockTemplateValueException(_placeholders[index], "is missing or empty");
+            modified[index] = modify(_placeholders[index], value);
+        }
+
+        return modified;
+    }
+
+    /// <summary>Builds the name. A value that exceeds the size limit is truncated, but remains long enough that the name doesn't fit.</summary>
+    private string JoinTruncated(string[] values)
+    {
+        if (values.Length == 0)
             return _start;
 
         // The buffer starts on the stack, so only the name itself is allocated.
         var name = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
         name.AppendLiteral(_start);
-        for (var index = 0; index < _placeholders.Length; index++)
+        for (var index = 0; index < values.Length; index++)
         {
-            if (values[index] is not { } value || string.IsNullOrWhiteSpace(value))
-                throw new LockTemplateValueException(_placeholders[index], "is missing or empty");
-            name.AppendLiteral(NameValue.Escape(modify(_placeholders[index], value)));
+            var length = Math.Min(values[index].Length, LockName.MaxBytes + 1);
+            name.AppendLiteral(NameValue.Escape(values[index][..length]));
             name.AppendLiteral(_after[index]);
         }
 
         return name.ToStringAndClear();
+    }
+
+    private string HashFullName(string[] values)
+    {
+        using var hasher = new NameHasher();
+        hasher.AppendLiteral(_start);
+        for (var index = 0; index < values.Length; index++)
+        {
+            hasher.AppendEscaped(values[index]);
+            hasher.AppendLiteral(_after[index]);
+        }
+
+        return hasher.GetHexHash();
     }
 
     private LockPlaceholder Longest(ReadOnlySpan<string?> values)

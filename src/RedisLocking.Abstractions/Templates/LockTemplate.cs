@@ -16,7 +16,8 @@ namespace RedisLocking;
 /// </para>
 /// <para>
 /// Modifiers are applied from left to right: <c>lower</c> and <c>upper</c> (NFC, invariant culture), <c>trim</c> (removes
-/// white space at both ends), <c>hash</c> (SHA-256 as 64 hexadecimal digits, so that a long value fits).
+/// white space at both ends), <c>hash</c> (SHA-256 as 64 hexadecimal digits, so that a long value fits). To bound its cost,
+/// NFC is skipped for a value that has more than 2,048 combining marks in runs of more than 30.
 /// </para>
 /// <para>
 /// Values are escaped as in <see cref="LockName.Format"/>, so different lists of values never produce the same name. For

@@ -23,15 +23,13 @@ internal static class ValueModifiers
     {
         // Normalize again after the change of case: an H with a macron below is two characters in NFC, but its lower-case
         // letter is one.
-        var lower = Composed(Composed(value).ToLowerInvariant());
+        var lower = Normalization.Compose(Normalization.Compose(value).ToLowerInvariant());
 
         // StringComparison.OrdinalIgnoreCase compares upper-case letters, and σ and ς have the same one.
-        return Composed(lower.ToUpperInvariant().ToLowerInvariant());
+        return Normalization.Compose(lower.ToUpperInvariant().ToLowerInvariant());
     }
 
-    private static string Upper(string value) => Composed(Lower(value).ToUpperInvariant());
+    private static string Upper(string value) => Normalization.Compose(Lower(value).ToUpperInvariant());
 
-    private static string Composed(string value) => value.Normalize(NormalizationForm.FormC);
-
-    public static string Hash(string value) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
+    private static string Hash(string value) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
 }
