@@ -37,6 +37,7 @@ public sealed class LockedRequestTests
     [InlineData(typeof(UnknownNested), "{User.Mail} asks for 'Mail'; Uri has the properties")]
     [InlineData(typeof(EmptySegment), "{User..Host} asks for ''")]
     [InlineData(typeof(WriteOnly), "WriteOnly has no properties")]
+    [InlineData(typeof(WithConstraint), "{id:int} has a route constraint or a format, which placeholders don't support. Write {Id}")]
     [InlineData(typeof(WithSource), "{body:Id} has the source 'body'; the values of a request are its properties, which have no source. Write {Id}")]
     [InlineData(typeof(WholeObject), "{Id} is a OrderId, which is not a single value; name a part of it: {Id.…}, where it has the properties Value")]
     [InlineData(typeof(WholeList), "{Ids} is a Int32[], which is not a single value")]
@@ -98,6 +99,9 @@ public sealed class LockedRequestTests
 
     [Locked("a:{body:Id}")]
     private sealed record WithSource(int Id) : IRequest;
+
+    [Locked("a:{id:int}")]
+    private sealed record WithConstraint(int Id) : IRequest;
 
     private readonly record struct OrderId(int Value);
 

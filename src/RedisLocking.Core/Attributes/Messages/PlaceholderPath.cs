@@ -25,13 +25,8 @@ internal sealed class PlaceholderPath
     /// <exception cref="LockedMessageException">The path does not exist, or its value is not a single value.</exception>
     public PlaceholderPath(Type message, LockPlaceholder placeholder)
     {
-        if (placeholder.Source is { } source)
-        {
-            throw new LockedMessageException(
-                message,
-                $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. "
-                + $"Write {{{placeholder.Path}}}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request");
-        }
+        if (placeholder.Source is not null)
+            throw new LockedMessageException(message, DescribeInvalidSource(message, placeholder));
 
         var type = message;
         foreach (var name in placeholder.Path.Split('.'))
@@ -65,6 +60,18 @@ internal sealed class PlaceholderPath
 
         var former = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
         return new PlaceholderValue(_hasSpellings ? ValueText.Of(value) : former, former);
+    }
+
+    private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder)
+    {
+        // In {Id:int} or {Date:yyyy}, the text before the colon is the property.
+        var source = placeholder.Source;
+        var property = Readable(message).FirstOrDefault(candidate => candidate.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
+        if (property is not null && PlaceholderSources.Find(source) is null)
+            return $"{placeholder} has a route constraint or a format, which placeholders don't support. Write {{{property.Name}}}";
+
+        return $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. "
+            + $"Write {{{placeholder.Path}}}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request";
     }
 
     private static string Properties(Type type)
