@@ -14,7 +14,7 @@ internal static partial class MessageLog
     public static partial void WrapsNoMessage(this ILogger logger, string request);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "Request {Request} had no value for {Placeholder}, and has succeeded without a lock. Check that the placeholder names a value that "
-        + "exists. Refuse requests without it in your validation, or set WhenValueIsMissing = WhenValueIsMissing.Reject in its [Locked]")]
+        "Request {Request} had no value for {Placeholder}, and succeeded without that lock. Check that the placeholder refers to an existing "
+        + "value. Reject requests that lack it in your validation, or set WhenValueIsMissing = WhenValueIsMissing.Reject in its [Locked]")]
     public static partial void SucceededWithoutValue(this ILogger logger, string request, string placeholder);
 }

@@ -10,7 +10,7 @@ namespace RedisLocking.Core.Attributes.Messages;
 internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _ofInner = new();
-    private readonly FirstReport _missingValue = new();
+    private readonly ConcurrentDictionary<LockPlaceholder, bool> _loggedPlaceholders = new();
     private bool _isSetUpChecked;
 
     public LockedMessage Settings => settings;
@@ -34,11 +34,16 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     public RequestNames NamesOf(object message, IServiceProvider? scope) => settings.NamesOf(message, scope ?? root);
 
-    /// <summary>Warns once, because with a wrong placeholder no message would ever take the lock.</summary>
-    public void ReportSuccessWithout(LockPlaceholder missing)
+    /// <summary>Counts a message that succeeded without one of its locks, and logs a warning once for each placeholder.</summary>
+    /// <remarks>If the placeholder is wrong, no message ever acquires that lock.</remarks>
+    public void ReportSkippedLock(LockPlaceholder missing)
     {
-        if (settings.Rules.AcceptsAny && _missingValue.TryTake())
-            logger?.SucceededWithoutValue(settings.Type.FullName!, missing.Text);
+        var messageType = settings.Type.FullName!;
+        MessageMetrics.CountSkippedLock(messageType, missing.Text);
+
+        // Without AcceptsAny, the application has explicitly set WhenValueIsMissing to Proceed.
+        if (settings.Rules.AcceptsAny && _loggedPlaceholders.TryAdd(missing, true))
+            logger?.SucceededWithoutValue(messageType, missing.Text);
     }
 
     /// <summary>The start checks only the requests of MediatR, and only in a host.</summary>

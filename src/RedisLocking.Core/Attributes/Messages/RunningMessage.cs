@@ -53,7 +53,7 @@ internal sealed class RunningMessage : RunningRequest
             try
             {
                 var result = await (_locks.Settings.Fenced is { } fenced ? RunFencedAsync(fenced, work) : work(Token)).ConfigureAwait(false);
-                NoteSuccess();
+                RecordSuccess();
                 return result;
             }
             catch (OperationCanceledException stopped) when (IsStoppedByLoss)
@@ -86,11 +86,9 @@ internal sealed class RunningMessage : RunningRequest
     private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? around)
     {
         var names = _message is null ? null : _locks.NamesOf(_message, Scope);
+        _missing = names?.Missing;
         if (names is not { All.Count: > 0 })
-        {
-            _missing = names?.Missing;
             return null;
-        }
 
         var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, Transactions, _caller).ConfigureAwait(false);
         if (attempt.Lease is { } lease)
@@ -149,14 +147,14 @@ internal sealed class RunningMessage : RunningRequest
                 yield return items.Current;
         }
 
-        NoteSuccess();
+        RecordSuccess();
     }
 
-    private void NoteSuccess()
+    private void RecordSuccess()
     {
         _hasSucceeded = true;
         if (_missing is not null)
-            _locks.ReportSuccessWithout(_missing);
+            _locks.ReportSkippedLock(_missing);
     }
 
     private async ValueTask<bool> MoveNextAsync<TItem>(IAsyncEnumerator<TItem> items)
