@@ -56,7 +56,7 @@ public sealed record IdempotencyPolicy
     } = TimeSpan.FromHours(24);
 
     /// <summary>The largest request body, in bytes. A larger one is refused with 413.</summary>
-    /// <value>1 byte to 1 GB. Default: 1 MB. The body is held in memory to compare it with that of a repeated request.</value>
+    /// <value>1 byte to 1 GB. Default: 1 MB. The body is buffered for the handler, in a temporary file if it exceeds 1 MB.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public int MaxRequestBytes
     {

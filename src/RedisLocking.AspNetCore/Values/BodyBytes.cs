@@ -43,12 +43,16 @@ internal static class BodyBytes
             if (filled > maxBytes)
                 throw TooLarge(maxBytes);
             if (filled == buffer.Length)
-                Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, maxBytes + 1L));
+            {
+                // A decompressed body can be longer than its Content-Length.
+                var maxLength = length >= filled ? length.Value : maxBytes;
+                Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, maxLength + 1));
+            }
         }
 
         return new ArraySegment<byte>(buffer, 0, filled);
     }
 
-    private static UnusableRequestException TooLarge(int maxBytes) =>
+    public static UnusableRequestException TooLarge(int maxBytes) =>
         new(StatusCodes.Status413PayloadTooLarge, $"The body must not be larger than {maxBytes} bytes.");
 }

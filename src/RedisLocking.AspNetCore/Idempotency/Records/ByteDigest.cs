@@ -1,14 +1,16 @@
+using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Identifies a request by its bytes, exactly as the second release does.</summary>
+/// <summary>Identifies a request by its bytes. The digest is stored and compared with those of other releases, so its input must not change.</summary>
 internal static class ByteDigest
 {
     private const byte Version = 1;
 
-    public static byte[] Of(HttpRequest request, RecordKey key, ReadOnlySpan<byte> body)
+    /// <inheritdoc cref="BufferedBody.ReadAsync" path="/exception"/>
+    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, RecordKey key, BufferedBody body)
     {
         using var digest = key.CreateDigest();
         var address = Encoding.UTF8.GetBytes($"{request.PathBase}{request.Path}{request.QueryString}");
@@ -17,14 +19,32 @@ internal static class ByteDigest
 
         // A client that builds a multipart form again chooses another boundary. The form is still the same.
         var boundary = ContentDigest.BoundaryOf(request) is { } name ? Encoding.ASCII.GetBytes("--" + name) : [];
-        while (boundary.Length > 0 && body.IndexOf(boundary) is var next and >= 0)
+        using var block = new RentedBlock(reservedBytes: boundary.Length);
+        var pending = 0;
+        body.Rewind();
+        while (await body.ReadAsync(block.Bytes.AsMemory(pending)).ConfigureAwait(false) is var read and > 0)
         {
-            digest.AppendData(body[..next]);
-            digest.AppendData("--"u8);
-            body = body[(next + boundary.Length)..];
+            var remainder = AppendWithoutBoundaries(digest, block.Bytes.AsSpan(0, pending + read), boundary);
+            remainder.CopyTo(block.Bytes);
+            pending = remainder.Length;
         }
 
-        digest.AppendData(body);
+        digest.AppendData(block.Bytes, 0, pending);
         return [Version, .. digest.GetHashAndReset()];
+    }
+
+    /// <summary>Returns the last bytes of the block, which aren't appended yet because they might be the start of a boundary.</summary>
+    private static ReadOnlySpan<byte> AppendWithoutBoundaries(IncrementalHash digest, ReadOnlySpan<byte> block, ReadOnlySpan<byte> boundary)
+    {
+        while (!boundary.IsEmpty && block.IndexOf(boundary) is var next and >= 0)
+        {
+            digest.AppendData(block[..next]);
+            digest.AppendData("--"u8);
+            block = block[(next + boundary.Length)..];
+        }
+
+        var remainderLength = Math.Clamp(boundary.Length - 1, 0, block.Length);
+        digest.AppendData(block[..^remainderLength]);
+        return block[^remainderLength..];
     }
 }

@@ -25,12 +25,16 @@ internal sealed class ContentDigest
 
     private ContentDigest(IncrementalHash hash) => _hash = hash;
 
-    public static async ValueTask<byte[]> OfAsync(HttpRequest request, RecordKey key, ReadOnlyMemory<byte> body, string tokenField)
+    /// <inheritdoc cref="BufferedBody.ReadAsync" path="/exception"/>
+    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, RecordKey key, BufferedBody body, string tokenField)
     {
+        var length = await body.GetLengthAsync().ConfigureAwait(false);
         using var hash = key.CreateDigest();
         var digest = new ContentDigest(hash);
+
+        // Parts that were added before a syntax error remain in the hash. Stored digests depend on that.
         if (!await digest.TryAddBodyAsync(request, body, tokenField).ConfigureAwait(false))
-            digest.Add('B', body.Span);
+            await digest.AddAsync('B', body.Rewind(), length).ConfigureAwait(false);
         digest.Add('P', $"{request.PathBase}{request.Path}");
         digest.AddPairs('Q', request.QueryString.Value, except: null);
         return [Version, .. hash.GetHashAndReset()];
@@ -42,24 +46,52 @@ internal sealed class ContentDigest
             ? HeaderUtilities.RemoveQuotes(type.Boundary).ToString()
             : null;
 
-    private async ValueTask<bool> TryAddBodyAsync(HttpRequest request, ReadOnlyMemory<byte> body, string tokenField)
+    // The endpoint decides how to respond to a malformed body.
+    private static bool IsSyntaxError(Exception failure) =>
+        failure is JsonException or ArgumentException or InvalidOperationException or InvalidDataException or IOException;
+
+    private static bool IsTokenSection(MultipartSection section, string tokenField) =>
+        section.GetContentDispositionHeader()?.Name.Equals(tokenField, StringComparison.Ordinal) is true;
+
+    /// <summary>Returns the lengths of the sections that precede the first syntax error, and whether the whole body is valid.</summary>
+    private static async Task<(List<int> Lengths, bool IsValid)> MeasureSectionsAsync(string boundary, Stream body)
     {
+        var lengths = new List<int>();
         try
         {
-            if (BoundaryOf(request) is { } boundary)
-                await AddSectionsAsync(boundary, body, tokenField).ConfigureAwait(false);
-            else if (FormBody.IsForm(request) && Utf8.IsValid(body.Span))
-                AddPairs('F', Encoding.UTF8.GetString(body.Span), tokenField);
-            else if (request.HasJsonContentType() && !body.IsEmpty)
-                AddJson(body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body);
-            else
-                return false;
-            return true;
+            var reader = new MultipartReader(boundary, body);
+            while (await reader.ReadNextSectionAsync(CancellationToken.None).ConfigureAwait(false) is { } section)
+            {
+                await section.Body.DrainAsync(CancellationToken.None).ConfigureAwait(false);
+                lengths.Add((int)section.Body.Length);
+            }
+
+            return (lengths, IsValid: true);
         }
-        catch (Exception invalid) when (invalid is JsonException or ArgumentException or InvalidOperationException or InvalidDataException or IOException)
+        catch (Exception failure) when (IsSyntaxError(failure))
         {
-            return false; // The endpoint decides what to do with such a body.
+            return (lengths, IsValid: false);
         }
+    }
+
+    private async ValueTask<bool> TryAddBodyAsync(HttpRequest request, BufferedBody body, string tokenField)
+    {
+        if (BoundaryOf(request) is { } boundary)
+            return await TryAddSectionsAsync(boundary, body, tokenField).ConfigureAwait(false);
+        if (FormBody.IsForm(request))
+            return TryAddForm(await body.ToArrayAsync().ConfigureAwait(false), tokenField);
+        if (request.HasJsonContentType())
+            return TryAddJson(await body.ToArrayAsync().ConfigureAwait(false));
+        return false;
+    }
+
+    private bool TryAddForm(byte[] body, string tokenField)
+    {
+        if (!Utf8.IsValid(body))
+            return false;
+
+        AddPairs('F', Encoding.UTF8.GetString(body), tokenField);
+        return true;
     }
 
     private void AddPairs(char kind, string? text, string? except)
@@ -77,27 +109,42 @@ internal sealed class ContentDigest
         }
     }
 
-    private async Task AddSectionsAsync(string boundary, ReadOnlyMemory<byte> body, string tokenField)
+    // The length of a section is hashed before its content, so the body is read twice.
+    private async Task<bool> TryAddSectionsAsync(string boundary, BufferedBody body, string tokenField)
     {
-        var bytes = MemoryMarshal.TryGetArray(body, out var array) ? array : body.ToArray();
-        using var whole = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
-        var reader = new MultipartReader(boundary, whole);
-        while (await reader.ReadNextSectionAsync(CancellationToken.None).ConfigureAwait(false) is { } section)
+        var (lengths, isValid) = await MeasureSectionsAsync(boundary, body.Rewind()).ConfigureAwait(false);
+        if (lengths.Count == 0)
+            return isValid;
+
+        var reader = new MultipartReader(boundary, body.Rewind());
+        foreach (var length in lengths)
         {
-            if (section.GetContentDispositionHeader()?.Name.Equals(tokenField, StringComparison.Ordinal) is true)
+            var section = (await reader.ReadNextSectionAsync(CancellationToken.None).ConfigureAwait(false))!;
+            if (IsTokenSection(section, tokenField))
                 continue;
 
-            using var value = new MemoryStream();
-            await section.Body.CopyToAsync(value, CancellationToken.None).ConfigureAwait(false);
             Add('M', string.Join('\n', section.Headers!));
-            Add('=', value.GetBuffer().AsSpan(0, (int)value.Length));
+            await AddAsync('=', section.Body, length).ConfigureAwait(false);
         }
+
+        return isValid;
     }
 
-    private void AddJson(ReadOnlyMemory<byte> body)
+    private bool TryAddJson(ReadOnlyMemory<byte> body)
     {
-        using var json = JsonDocument.Parse(body);
-        AddJson(json.RootElement);
+        if (body.IsEmpty)
+            return false;
+
+        try
+        {
+            using var json = JsonDocument.Parse(body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body);
+            AddJson(json.RootElement);
+            return true;
+        }
+        catch (Exception failure) when (IsSyntaxError(failure))
+        {
+            return false;
+        }
     }
 
     private void AddJson(JsonElement json)
@@ -123,7 +170,7 @@ internal sealed class ContentDigest
                 Add(']', []);
                 break;
             case JsonValueKind.String:
-                Add('"', json.GetString()!);
+                AddJsonString(json);
                 break;
             default:
                 Add('#', JsonMarshal.GetRawUtf8Value(json)); // A number stays as it is written, because a decimal tells 1.0 from 1.
@@ -131,14 +178,38 @@ internal sealed class ContentDigest
         }
     }
 
+    // A string can contain a whole file in Base64, so it's copied only if it must be unescaped.
+    private void AddJsonString(JsonElement json)
+    {
+        var raw = JsonMarshal.GetRawUtf8Value(json)[1..^1];
+        var isLiteral = !raw.Contains((byte)'\\') && Utf8.IsValid(raw);
+        if (isLiteral)
+            Add('"', raw);
+        else
+            Add('"', json.GetString()!);
+    }
+
     private void Add(char kind, string text) => Add(kind, Encoding.UTF8.GetBytes(text));
 
-    // Each part has its kind and its length in front, so that different requests give different bytes.
     private void Add(char kind, ReadOnlySpan<byte> part)
     {
-        Span<byte> head = [(byte)kind, 0, 0, 0, 0];
-        BinaryPrimitives.WriteInt32LittleEndian(head[1..], part.Length);
-        _hash.AppendData(head);
+        AddHeader(kind, part.Length);
         _hash.AppendData(part);
+    }
+
+    private async ValueTask AddAsync(char kind, Stream part, int length)
+    {
+        AddHeader(kind, length);
+        using var block = new RentedBlock();
+        while (await part.ReadAsync(block.Bytes, CancellationToken.None).ConfigureAwait(false) is var read and > 0)
+            _hash.AppendData(block.Bytes, 0, read);
+    }
+
+    // Each part is preceded by its kind and its length, so that different requests produce different bytes.
+    private void AddHeader(char kind, int length)
+    {
+        Span<byte> header = [(byte)kind, 0, 0, 0, 0];
+        BinaryPrimitives.WriteInt32LittleEndian(header[1..], length);
+        _hash.AppendData(header);
     }
 }

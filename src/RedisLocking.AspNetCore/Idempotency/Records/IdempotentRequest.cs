@@ -31,7 +31,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
                 + "Call app.UseIdempotency() before app.UseAntiforgery() and other middleware that reads forms.");
         }
 
-        var body = await BodyBytes.ReadAsync(request, endpoint.Policy.MaxRequestBytes, context.RequestAborted).ConfigureAwait(false);
+        var body = BufferedBody.Create(request, endpoint.Policy.MaxRequestBytes);
 
         // The lengths in front keep the parts apart.
         var (route, identity) = (endpoint.Tags.Route, endpoint.Identity.Value);
@@ -40,15 +40,17 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         if (endpoint.Key is { IsInForm: true })
         {
             // A person who goes back and corrects a form sends the same hidden field with it.
-            var form = await ContentDigest.OfAsync(request, new RecordKey($"form {parts}"), body, antiforgery.FormFieldName).ConfigureAwait(false);
+            var form = await ContentDigest.ComputeAsync(request, new RecordKey($"form {parts}"), body, antiforgery.FormFieldName).ConfigureAwait(false);
             parts = $"form {Convert.ToBase64String(form)} {browser?.Length}:{browser}{parts}";
         }
 
         var (shared, own) = (new RecordKey($"endpoint {parts}"), new RecordKey($"own {identity.Place.Length}:{identity.Place}{parts}"));
 
         // Both digests use the shared key, so that the one in an origin stays valid when the endpoint gets another name.
-        var content = await ContentDigest.OfAsync(request, shared, body, antiforgery.FormFieldName).ConfigureAwait(false);
-        return new IdempotentRequest(caller, identity, new RecordAddress(shared, ByteDigest.Of(request, shared, body.Span)), new RecordAddress(own, content))
+        var bytes = await ByteDigest.ComputeAsync(request, shared, body).ConfigureAwait(false);
+        var content = await ContentDigest.ComputeAsync(request, shared, body, antiforgery.FormFieldName).ConfigureAwait(false);
+        body.Rewind();
+        return new IdempotentRequest(caller, identity, new RecordAddress(shared, bytes), new RecordAddress(own, content))
         {
             IsOfOneBrowser = !string.IsNullOrEmpty(browser),
         };

@@ -1,0 +1,110 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
+using RedisLocking.AspNetCore.Values;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>A request body with a size limit that the digests and the handler can each read. ASP.NET Core buffers a large body in a temporary file.</summary>
+internal sealed class BufferedBody
+{
+    // Above 1 MB, FileBufferingReadStream grows its buffer as needed instead of renting the whole threshold for each request.
+    private const int MemoryThreshold = (1024 * 1024) + 1;
+
+    // A body that is known to be large goes to the file almost immediately.
+    private const int LargeBodyMemoryThreshold = 4096;
+
+    private static readonly Lazy<bool> HasTemporaryFiles = new(CanCreateTemporaryFile);
+
+    private readonly Stream _stream;
+    private readonly long _start;
+    private readonly int _maxBytes;
+    private readonly CancellationToken _requestAborted;
+    private int? _length;
+
+    private BufferedBody(Stream stream, int maxBytes, CancellationToken requestAborted)
+    {
+        _stream = stream;
+        _start = stream.Position;
+        _maxBytes = maxBytes;
+        _requestAborted = requestAborted;
+    }
+
+    /// <summary>Enables buffering for the request, unless other middleware has already done so.</summary>
+    /// <exception cref="UnusableRequestException">The <c>Content-Length</c> exceeds the limit.</exception>
+    public static BufferedBody Create(HttpRequest request, int maxBytes)
+    {
+        if (request.ContentLength > maxBytes)
+            throw BodyBytes.TooLarge(maxBytes);
+
+        request.EnableBuffering(GetMemoryThreshold(request.ContentLength, maxBytes));
+        return new BufferedBody(request.Body, maxBytes, request.HttpContext.RequestAborted);
+    }
+
+    /// <summary>Moves to the start of the body, and returns its stream. Read the stream directly only after <see cref="GetLengthAsync"/>.</summary>
+    public Stream Rewind()
+    {
+        _stream.Position = _start;
+        return _stream;
+    }
+
+    /// <summary>Reads the next block, and returns 0 at the end of the body.</summary>
+    /// <exception cref="UnusableRequestException">The body exceeds the limit.</exception>
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer)
+    {
+        var cancellationToken = _length is null ? _requestAborted : CancellationToken.None;
+        var read = await _stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        var total = _stream.Position - _start;
+        if (total > _maxBytes)
+            throw BodyBytes.TooLarge(_maxBytes);
+        if (read == 0)
+            _length = (int)total;
+        return read;
+    }
+
+    /// <summary>Receives the whole body if necessary, and returns its length.</summary>
+    /// <exception cref="UnusableRequestException">The body exceeds the limit.</exception>
+    public async ValueTask<int> GetLengthAsync()
+    {
+        if (_length is { } knownLength)
+            return knownLength;
+
+        using var block = new RentedBlock();
+        while (_length is null)
+            await ReadAsync(block.Bytes).ConfigureAwait(false);
+        return _length.Value;
+    }
+
+    /// <summary>Copies the whole body into memory, for a format that can't be hashed sequentially.</summary>
+    /// <exception cref="UnusableRequestException">The body exceeds the limit.</exception>
+    public async ValueTask<byte[]> ToArrayAsync()
+    {
+        var bytes = new byte[await GetLengthAsync().ConfigureAwait(false)];
+        await Rewind().ReadExactlyAsync(bytes, CancellationToken.None).ConfigureAwait(false);
+        return bytes;
+    }
+
+    private static int GetMemoryThreshold(long? contentLength, int maxBytes)
+    {
+        // A container with a read-only file system might have no temporary folder. Its requests must still succeed.
+        var mayUseFile = maxBytes >= MemoryThreshold && HasTemporaryFiles.Value;
+        if (!mayUseFile)
+            return int.MaxValue;
+
+        return contentLength > MemoryThreshold ? LargeBodyMemoryThreshold : MemoryThreshold;
+    }
+
+    private static bool CanCreateTemporaryFile()
+    {
+        try
+        {
+            using var oneByte = new MemoryStream([0]);
+            using var probe = new FileBufferingReadStream(oneByte, memoryThreshold: 0);
+            probe.ReadExactly(new byte[1]);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

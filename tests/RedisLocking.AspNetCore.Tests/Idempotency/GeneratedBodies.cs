@@ -1,0 +1,56 @@
+using System.Text;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Generates request bodies from a fixed seed. Changing them invalidates the expected values in <see cref="StoredDigestTests"/>.</summary>
+internal static class GeneratedBodies
+{
+    public const string TokenField = "token";
+
+    private static readonly int[] BlockSizes = [0, 0, 0, 0, 4096, 65_536, 131_072];
+
+    /// <summary>Returns many small bodies, of which half are damaged, and then two that need a temporary file.</summary>
+    public static IEnumerable<(string ContentType, byte[] Body)> Create(string kind)
+    {
+        var random = new Random(82);
+        for (var index = 0; index < 202; index++)
+        {
+            var size = index < 200 ? Math.Max(0, random.GetItems(BlockSizes, 1)[0] + random.Next(-250, 50)) : 1_100_000;
+            var (contentType, text) = Create(kind, random, size);
+            var body = Encoding.UTF8.GetBytes(text);
+            yield return (contentType, index % 2 == 0 ? body : Damage(body, random));
+        }
+    }
+
+    private static (string ContentType, string Text) Create(string kind, Random random, int size)
+    {
+        var filler = new string(random.GetItems<char>("ab--", size));
+        var boundary = random.GetItems(["b", "--ab", "0f8fad5b-d9cb-469f-a165-70867728950e", new string('b', 5000), ""], 1)[0];
+        return kind switch
+        {
+            "raw" => ("application/octet-stream", filler),
+            "json" => ("application/json", $$"""{{(size % 3 == 0 ? "\uFEFF" : "")}}{ "z": "{{filler}}", "$type": "Zo\u00eb\n", "a": [1.0, null, "é", ""] }"""),
+            "form" => ("application/x-www-form-urlencoded", $"z={filler}&{TokenField}=1&a=%C3%BC+é"),
+            _ => ($"multipart/form-data; boundary={boundary}", string.Concat(
+                Section(boundary, "file", filler), Section(boundary, TokenField, "1"), Section(boundary, "empty", ""), $"--{boundary}--\r\n")),
+        };
+    }
+
+    private static string Section(string boundary, string name, string value) =>
+        $"--{boundary}\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n";
+
+    // The syntax is at both ends of a body.
+    private static byte[] Damage(byte[] body, Random random)
+    {
+        if (body.Length == 0)
+            return body;
+
+        var distance = random.Next(Math.Min(body.Length, 250));
+        var position = random.Next(3) == 0 ? distance : body.Length - 1 - distance;
+        if (random.Next(2) == 0)
+            return body[..position];
+
+        body[position] = random.GetItems<byte>([0xFF, (byte)'\n', (byte)'x'], 1)[0];
+        return body;
+    }
+}

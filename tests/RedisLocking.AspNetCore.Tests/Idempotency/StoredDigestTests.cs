@@ -1,0 +1,47 @@
+using System.IO.Pipelines;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Digests are stored. If one changed, a retry that reaches a newer instance would be rejected with 422 or run again.</summary>
+[Tier.Unit]
+public sealed class StoredDigestTests
+{
+    // Each value is the SHA-256 hash of the digests that release 0.5.0 computes for the generated bodies.
+    [Theory]
+    [InlineData("raw", "3956f711742c56806d78c32ea07a93f886c07b5bdb810f21147aac131dca3d87")]
+    [InlineData("json", "80e1fb58808fbea0dc7c824fc5202f944ae99c7b6cfed9dec947f95203ab0276")]
+    [InlineData("form", "8eff9c63d73326cec05556a011e1ce3ccb95b8011331053aadbcdd83a0484f50")]
+    [InlineData("multipart", "d7b6da45805421cf564b1bc7db9c278597a74b833eacacc6493ac9b371297f94")]
+    public async Task Request_digests_equal_those_of_the_previous_release(string kind, string expected)
+    {
+        (await HashDigestsAsync(kind, isContentFirst: false)).ShouldBe(expected);
+
+        // This is the order for a key in a form.
+        (await HashDigestsAsync(kind, isContentFirst: true)).ShouldBe(expected);
+    }
+
+    private static async Task<string> HashDigestsAsync(string kind, bool isContentFirst)
+    {
+        var key = new RecordKey("key");
+        using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var (contentType, bytes) in GeneratedBodies.Create(kind))
+        {
+            var request = new DefaultHttpContext().Request;
+            request.Path = "/orders";
+            request.QueryString = new QueryString("?b=1&a=2");
+            request.ContentType = contentType;
+            request.Body = PipeReader.Create(new MemoryStream(bytes)).AsStream();
+            var body = BufferedBody.Create(request, maxBytes: 2_000_000);
+            await using var buffered = request.Body;
+
+            var content = isContentFirst ? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField) : null;
+            all.AppendData(await ByteDigest.ComputeAsync(request, key, body));
+            all.AppendData(content ?? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField));
+        }
+
+        return Convert.ToHexStringLower(all.GetHashAndReset());
+    }
+}
