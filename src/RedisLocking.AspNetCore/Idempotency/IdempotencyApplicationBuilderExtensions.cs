@@ -16,16 +16,16 @@ public static class IdempotencyApplicationBuilderExtensions
     /// </summary>
     /// <param name="app">The pipeline.</param>
     /// <remarks>
-    /// After <c>AddEndpointLocking</c>, it is needed only if later middleware must not run for a repeated request. After <c>AddIdempotency</c>,
+    /// After <c>AddRedisLocks</c>, it is needed only if later middleware must not run for a repeated request. After <c>AddIdempotency</c>,
     /// an idempotent endpoint refuses to run without it.
     /// </remarks>
-    /// <exception cref="InvalidOperationException"><c>AddEndpointLocking</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.</exception>
+    /// <exception cref="InvalidOperationException"><c>AddRedisLocks</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.</exception>
     public static IApplicationBuilder UseIdempotency(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
         if (services.GetService<IdempotentEndpoints>() is not { } idempotent)
-            throw new InvalidOperationException("UseIdempotency needs the services that builder.Services.AddEndpointLocking() adds.");
+            throw new InvalidOperationException("The services that UseIdempotency requires are not registered. Call builder.AddRedisLocks().");
         ProviderCreation.IfReady(services, () => ThrowIfNoStore(services));
 
         return app.Use(next =>
@@ -47,6 +47,10 @@ public static class IdempotencyApplicationBuilderExtensions
     private static void ThrowIfNoStore(IServiceProvider services)
     {
         if (services.GetService<ILockProvider>() is null || services.GetService<IAnswerStore>() is null)
-            throw new InvalidOperationException($"UseIdempotency needs an {nameof(ILockProvider)} and an {nameof(IAnswerStore)}: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
+        {
+            throw new InvalidOperationException(
+                $"UseIdempotency requires an {nameof(ILockProvider)} and an {nameof(IAnswerStore)}. "
+                + "Call builder.AddRedisLocks(), or builder.Services.AddInMemoryLocking() for a single process.");
+        }
     }
 }

@@ -21,7 +21,8 @@ internal sealed class IdempotencyMiddleware(
     IOptions<AntiforgeryOptions> antiforgery,
     ILogger<IdempotencyMiddleware> logger)
 {
-    private static readonly UnusableRequest WithoutHeader = new(StatusCodes.Status400BadRequest, KeyHeader.Rule);
+    private static readonly UnusableRequest MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
+    private static readonly UnusableRequest InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
     private static readonly UnusableRequest WithOtherCoding = new(
         StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request.");
 
@@ -68,9 +69,19 @@ internal sealed class IdempotencyMiddleware(
             return;
         }
 
-        await (request is not null ? RunOrAnswerAsync(context, endpoint, request)
-            : endpoint.Key is not null ? RunWithoutValueAsync(context, endpoint)
-            : RefuseAsync(context, endpoint, WithoutHeader, LockRejectionReason.InvalidKey)).ConfigureAwait(false);
+        if (request is not null)
+        {
+            await RunOrAnswerAsync(context, endpoint, request).ConfigureAwait(false);
+        }
+        else if (endpoint.Key is not null)
+        {
+            await RunWithoutValueAsync(context, endpoint).ConfigureAwait(false);
+        }
+        else
+        {
+            var error = string.IsNullOrEmpty(context.Request.Headers[KeyHeader.Name]) ? MissingHeader : InvalidHeader;
+            await RefuseAsync(context, endpoint, error, LockRejectionReason.InvalidKey).ConfigureAwait(false);
+        }
     }
 
     // With a wrong placeholder, no request would ever have a key.

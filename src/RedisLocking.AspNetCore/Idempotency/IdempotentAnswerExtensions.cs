@@ -29,7 +29,9 @@ public static class IdempotentAnswerExtensions
         ArgumentNullException.ThrowIfNull(result);
         ArgumentNullException.ThrowIfNull(keep);
         var feature = context.Features.Get<IdempotencyFeature>()
-            ?? throw new InvalidOperationException("This endpoint has no idempotent answer to keep. Make it [Idempotent], and call builder.Services.AddEndpointLocking().");
+            ?? throw new InvalidOperationException(
+                "Cannot store the response because idempotency is not enabled for this endpoint. "
+                + "Apply [Idempotent] to the endpoint and call builder.AddRedisLocks().");
         return feature.Answer is { } answer ? answer.KeepWithDataAsync(context, result, keep) : Task.FromResult(result);
     }
 

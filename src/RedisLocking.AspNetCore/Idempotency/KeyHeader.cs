@@ -9,8 +9,12 @@ internal static class KeyHeader
 
     public const int MaxLength = 255;
 
-    /// <summary>Said to a client whose key cannot be used.</summary>
-    public const string Rule = "The header Idempotency-Key must be one value of 1 to 255 visible ASCII characters, for example a UUID.";
+    /// <summary>The error message for a request that lacks a required key.</summary>
+    public const string MissingMessage =
+        "The Idempotency-Key header is required. Send a unique value, such as a UUID, with each new request, and the same value when you retry it.";
+
+    /// <summary>The error message for a request whose key is invalid.</summary>
+    public const string InvalidMessage = "The Idempotency-Key header must be one value of 1 to 255 visible ASCII characters, such as a UUID.";
 
     /// <summary>The key; null if there is not exactly one that can be used.</summary>
     public static string? Find(HttpRequest request)

@@ -37,7 +37,9 @@ public sealed class KeyTests
 
         using var response = await app.Http.PostAsync("required", keys);
 
-        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldContain("one value of 1 to 255 visible ASCII characters");
+        var isMissing = keys is [] or [""];
+        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail()
+            .ShouldContain(isMissing ? "header is required" : "one value of 1 to 255 visible ASCII characters");
         _runs.ShouldBe(0);
     }
 
