@@ -19,15 +19,23 @@ internal static class ProblemPage
         return html > 0 && html > Quality(accepted, static type => type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase));
     }
 
+    /// <summary>Writes the built-in page, or leaves the body empty so that the application's status code pages are shown.</summary>
     public static Task WriteAsync(HttpContext context, ProblemDetails problem)
+    {
+        var hasStatusCodePages = context.Features.Get<IStatusCodePagesFeature>() is { Enabled: true } && !HasNotFoundPage(context);
+        if (hasStatusCodePages && context.Features.Get<DeferredProblemFeature>() is { } deferred)
+        {
+            deferred.Defer(problem);
+            return Task.CompletedTask;
+        }
+
+        return WriteBuiltInAsync(context, problem);
+    }
+
+    public static Task WriteBuiltInAsync(HttpContext context, ProblemDetails problem)
     {
         var response = context.Response;
         response.StatusCode = problem.Status!.Value;
-
-        // If the application has its own error pages (app.UseStatusCodePages…), they are shown when the response has no body.
-        if (context.Features.Get<IStatusCodePagesFeature>() is { Enabled: true } && !HasNotFoundPage(context))
-            return Task.CompletedTask;
-
         var (title, detail) = (HtmlEncoder.Default.Encode(problem.Title ?? ""), HtmlEncoder.Default.Encode(problem.Detail ?? ""));
         response.ContentType = "text/html; charset=utf-8";
         return response.WriteAsync(

@@ -1,0 +1,89 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Browsers;
+
+/// <summary>A browser receives the status code of a rejection and a page, however the application has configured its error pages.</summary>
+[Tier.Unit]
+public sealed class ErrorPageTests
+{
+    private const string ApplicationPage = "The application's page";
+
+    private static readonly Dictionary<string, Action<WebApplication>> ErrorPages = new()
+    {
+        ["none"] = _ => { },
+        ["any method"] = app => ReExecute(app).Map("/error", () => ApplicationPage),
+        ["GET only"] = app => ReExecute(app).MapGet("/error", () => ApplicationPage),
+        ["missing"] = app => ReExecute(app),
+        ["rejects POST"] = app => ReExecute(app).Map("/error", () => Results.BadRequest()),
+        ["catch-all 404"] = app => ReExecute(app).MapFallback(() => Results.Text(ApplicationPage, statusCode: 404)),
+        ["exception handler first"] = app => ReExecute((WebApplication)app.UseExceptionHandler("/error")).MapGet("/error", () => ApplicationPage),
+        ["exception handler last"] = app => ((WebApplication)ReExecute(app).UseExceptionHandler("/error")).MapGet("/error", () => ApplicationPage),
+    };
+
+    public static TheoryData<string> Setups => [.. ErrorPages.Keys];
+
+    [Theory]
+    [MemberData(nameof(Setups))]
+    public async Task A_rejected_form_post_receives_409_or_503_with_a_body(string setup)
+    {
+        await using var app = await StartAsync(ErrorPages[setup]);
+
+        foreach (var (path, status) in new[] { ("attribute", 409), ("conflict-in-code", 409), ("lost-in-code", 503) })
+        {
+            using var response = await PostAsync(app, path);
+
+            ((int)response.StatusCode).ShouldBe(status, path);
+            response.Headers.RetryAfter.ShouldNotBeNull(path);
+            response.Content.Headers.Allow.ShouldBeEmpty(path);
+            var showsApplicationPage = path == "attribute" && setup is "any method" or "catch-all 404";
+            (await response.Content.ReadAsStringAsync()).ShouldContain(showsApplicationPage ? ApplicationPage : "Try again in a moment.", customMessage: path);
+        }
+    }
+
+    [Fact]
+    public async Task An_empty_error_response_of_the_application_is_not_changed()
+    {
+        await using var app = await StartAsync(ErrorPages["GET only"]);
+
+        using var response = await PostAsync(app, "application-conflict");
+
+        ((int)response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((405, ""));
+    }
+
+    [Fact]
+    public async Task A_redirect_to_the_error_page_is_not_changed()
+    {
+        await using var app = await StartAsync(app => app.UseStatusCodePagesWithRedirects("/error/{0}"));
+
+        using var response = await PostAsync(app, "attribute");
+
+        ((int)response.StatusCode, response.Headers.Location?.OriginalString).ShouldBe((302, "/error/409"));
+    }
+
+    private static WebApplication ReExecute(WebApplication app) => (WebApplication)app.UseStatusCodePagesWithReExecute("/error");
+
+    private static async Task<TestApp> StartAsync(Action<WebApplication> addErrorPages)
+    {
+        var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                addErrorPages(app);
+                app.MapPost("/attribute", () => "").RequireLock("order");
+                app.MapPost("/conflict-in-code", string () => throw new LockConflictException("order", TimeSpan.Zero, TimeSpan.FromSeconds(1)));
+                app.MapPost("/lost-in-code", string () => throw new LockLostException("order", "The lease was lost.", null));
+                app.MapPost("/application-conflict", () => Results.Conflict());
+            },
+            RecommendedEndpoints.Add);
+        _ = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);
+        return app;
+    }
+
+    private static async Task<HttpResponseMessage> PostAsync(TestApp app, string path)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Headers = { { "Accept", "text/html,*/*;q=0.8" } } };
+        return await app.Http.SendAsync(request);
+    }
+}
