@@ -87,5 +87,9 @@ internal static class RequestApp
         app.MapPost("/locked/{id}", () => Answer).RequireLock("request:{id}");
         app.MapPost("/once/{id}", () => Answer).RequireIdempotency();
         app.MapPost("/both/{id}", () => Answer).RequireIdempotency().RequireLock("request:{id}");
+
+        var uploadPolicy = new IdempotencyPolicy { KeepFor = KeepFor, MaxRequestBytes = 2 * Uploads.FileSize };
+        app.MapPost(Uploads.PlainPath, (IFormFile file) => file.Length).DisableAntiforgery();
+        app.MapPost(Uploads.IdempotentPath, (IFormFile file) => file.Length).DisableAntiforgery().RequireIdempotency(uploadPolicy);
     }
 }

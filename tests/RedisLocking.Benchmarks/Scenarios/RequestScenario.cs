@@ -14,12 +14,13 @@ internal sealed class RequestScenario : IScenario
     private const int TurnsInRound = 5;
 
     private static readonly int[] UsualWorkers = [1, 64];
+    private static readonly int[] UploadClients = [1, 16];
 
     public string Name => "request";
 
     public string Summary => "what a lock or an idempotency key adds to a request of ASP.NET Core";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(190);
+    public TimeSpan Takes => TimeSpan.FromSeconds(200);
 
     public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
         run.Network is { Endpoint: var far } ? RunAsync(run, run.Endpoint, "").Concat(RunAsync(run, far, "network, ")) : RunAsync(run, run.Endpoint, "");
@@ -43,6 +44,13 @@ internal sealed class RequestScenario : IScenario
         }
 
         ThreadPool.SetMinThreads(usual, ofPorts);
+
+        // The distance to Redis doesn't affect allocations.
+        if (server != run.Endpoint)
+            yield break;
+
+        foreach (var clients in UploadClients)
+            yield return await Uploads.MeasureAsync(Name, http, clients, run.Stop);
     }
 
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, HttpClient http, string title, int workers, (string Path, string Title)[] endpoints)
