@@ -1,6 +1,8 @@
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
@@ -29,20 +31,50 @@ internal static class RequestGuards
         }
     }
 
-    /// <summary>Replaces the guards of single requests by behaviors for all requests, which supply the lock.</summary>
+    /// <summary>Replaces the guards of single requests with open generic behaviors, which supply the lock.</summary>
+    /// <remarks>
+    /// Only an open generic behavior covers generic requests and assemblies that are loaded later. It would make a later <c>TryAdd</c> of
+    /// the application do nothing, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards supply the lock
+    /// for a service provider that the application builds early.
+    /// </remarks>
     public static void Supply(IServiceCollection services)
     {
         Add(services);
         services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: true));
-        foreach (var guard in services.Where(service => service.IsOneOf(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>))).ToList())
-            services.Remove(guard);
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, UnreachableHandlersCheck>());
 
-        // The behavior that was registered first is the outermost.
-        services.Insert(0, ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)));
-        services.Insert(0, ServiceDescriptor.Transient(typeof(IStreamPipelineBehavior<,>), typeof(OutermostStreamBehavior<,>)));
+        var existing = services.ToHashSet();
+        var isRecommendedSetup = existing.Any(static service => service.ServiceType == typeof(RecommendedSetUp));
+        if (isRecommendedSetup && HostBuildHook.TryDefer(services, () => AddOpenBehaviors(services, existing)))
+            RemoveGuardsThatBlockTryAdd(services);
+        else
+            AddOpenBehaviors(services, existing);
     }
 
     /// <summary>Whether the service is implemented by one of these generic types.</summary>
     public static bool IsOneOf(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
+
+    // The first behavior is the outermost. Only a behavior that the application inserts at the start afterward precedes these.
+    private static void AddOpenBehaviors(IServiceCollection services, HashSet<ServiceDescriptor> existing)
+    {
+        RemoveGuards(services, static _ => true);
+        var position = services.TakeWhile(service => !existing.Contains(service)).Count();
+        services.Insert(position, ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)));
+        services.Insert(position, ServiceDescriptor.Transient(typeof(IStreamPipelineBehavior<,>), typeof(OutermostStreamBehavior<,>)));
+    }
+
+    // A behavior class for one specific request has the same service type as the guard of that request.
+    private static void RemoveGuardsThatBlockTryAdd(IServiceCollection services)
+    {
+        var implemented = LoadedTypes.ThatMayLock().SelectMany(static type => type.GetInterfaces()).ToHashSet();
+        RemoveGuards(services, implemented.Contains);
+    }
+
+    private static void RemoveGuards(IServiceCollection services, Func<Type, bool> serviceTypeFilter)
+    {
+        var guards = services.Where(static service => service.IsOneOf(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>))).ToList();
+        foreach (var guard in guards.Where(guard => serviceTypeFilter(guard.ServiceType)))
+            services.Remove(guard);
+    }
 }

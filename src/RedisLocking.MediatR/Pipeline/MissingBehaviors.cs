@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Diagnostics;
 using RedisLocking.Requests;
 
 namespace RedisLocking.Pipeline;
@@ -13,6 +15,7 @@ namespace RedisLocking.Pipeline;
 internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool supplies)
 {
     private readonly ConcurrentDictionary<Type, object?> _decided = new();
+    private readonly ConcurrentDictionary<Type, bool> _reportedOrders = new();
 
     /// <summary>Returns the behavior that the caller must run, or null if something further in takes the lock.</summary>
     /// <exception cref="InvalidOperationException">Nothing takes the lock.</exception>
@@ -28,22 +31,33 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {
-        var locking = typeof(TLocking).GetGenericTypeDefinition();
-        if (registrations.Any(service => service.ServiceType == typeof(TBehavior).GetGenericTypeDefinition() && service.ImplementationType == locking)
-            || scope.GetServices<TBehavior>().Any(static behavior => behavior is TLocking))
-        {
-            return null;
-        }
+        var request = typeof(TLocking).GenericTypeArguments[0];
+        var behaviorDefinition = typeof(TBehavior).GetGenericTypeDefinition();
+        var lockingDefinition = typeof(TLocking).GetGenericTypeDefinition();
+        var behaviors = scope.GetServices<TBehavior>().OfType<object>().ToList();
+        var hasLockingBehavior = behaviors.Exists(static behavior => behavior is TLocking)
+            || registrations.Any(service => service.ServiceType == behaviorDefinition && service.ImplementationType == lockingDefinition);
+        if (hasLockingBehavior || supplies)
+            ReportPrecedingBehaviors(request, behaviors);
 
+        if (hasLockingBehavior)
+            return null;
         if (supplies)
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services));
-        if (AttributeWithoutReader.OnRequest(typeof(TLocking).GenericTypeArguments[0]).FindRefusal(services) is not { } refusal)
+        if (AttributeWithoutReader.OnRequest(request).FindRefusal(services) is not { } refusal)
             return null;
 
         // A test without a host cannot have called AddRedisLocks.
         return TestHost.SkipsHost(services)
             ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services), Options.Create(AsRecommended()))
             : throw new InvalidOperationException(refusal);
+    }
+
+    private void ReportPrecedingBehaviors(Type request, IEnumerable<object> behaviors)
+    {
+        var preceding = BehaviorOrder.FindPrecedingBehaviors(behaviors);
+        if (preceding.Count > 0 && _reportedOrders.TryAdd(request, true))
+            services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).BehaviorsPrecedeLock(string.Join(", ", preceding), request.FullName!);
     }
 
     private LockPolicies AsRecommended()

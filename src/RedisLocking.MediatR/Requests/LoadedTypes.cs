@@ -5,10 +5,16 @@ namespace RedisLocking.Requests;
 internal static class LoadedTypes
 {
     /// <summary>The types of all loaded assemblies that know the attributes.</summary>
-    public static IEnumerable<Type> ThatMayLock() => AppDomain.CurrentDomain.GetAssemblies().Where(MayLock).SelectMany(Types);
+    public static IEnumerable<Type> ThatMayLock() =>
+        FromAssembliesThatReference("RedisLocking.Abstractions", "RedisLocking.AspNetCore", "RedisLocking.EntityFrameworkCore");
 
-    private static bool MayLock(Assembly assembly) =>
-        !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => reference.Name is "RedisLocking.Abstractions" or "RedisLocking.AspNetCore" or "RedisLocking.EntityFrameworkCore");
+    /// <summary>The types of all loaded assemblies that can declare a handler.</summary>
+    public static IEnumerable<Type> ThatUseMediatR() => FromAssembliesThatReference("MediatR");
+
+    private static IEnumerable<Type> FromAssembliesThatReference(params string[] names) =>
+        AppDomain.CurrentDomain.GetAssemblies()
+            .Where(assembly => !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => names.Contains(reference.Name)))
+            .SelectMany(Types);
 
     private static IEnumerable<Type> Types(Assembly assembly)
     {

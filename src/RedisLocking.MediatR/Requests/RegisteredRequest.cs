@@ -24,7 +24,7 @@ internal static class RegisteredRequest
         new(type, "it is [Fenced], but the reader of a stream would get items before the commit; let a request return a list");
 
     public static LockedMessageException WithoutScope(Type type) =>
-        new(type, "it is [Fenced], but the behavior that locks does not know the services of its handler; also call builder.Services.AddMediatRLocking()");
+        new(type, "it is [Fenced], but the behavior that locks does not know the services of its handler; call builder.AddRedisLocks()");
 
     /// <summary>Finds an attribute that has no effect, on a request, a notification or a handler of the application.</summary>
     public static AttributeWithoutReader? FindUnread(Type type, Func<Type, bool> isRegistered)
@@ -61,6 +61,13 @@ internal static class RegisteredRequest
         select ResponseOf(implemented) is { } response
             ? typeof(IPipelineBehavior<,>).MakeGenericType(type, response)
             : typeof(IStreamPipelineBehavior<,>).MakeGenericType(type, implemented.GenericTypeArguments[0]);
+
+    /// <summary>Gets the service types of the handlers of a locked request. Other types have none.</summary>
+    public static IEnumerable<Type> GetHandlerServiceTypes(Type type) =>
+        from implemented in IsConcrete(type) ? type.GetInterfaces() : []
+        let handler = HandlerOf(type, implemented)
+        where handler is not null && type.HasLock()
+        select handler;
 
     // Null for a stream, which has no post-processors.
     private static Type? ResponseOf(Type implemented) =>

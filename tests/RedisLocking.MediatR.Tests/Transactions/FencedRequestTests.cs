@@ -150,8 +150,8 @@ public sealed class FencedRequestTests : IAsyncDisposable
     {
         _app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
 
-        (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message.ShouldEndWith("also call builder.Services.AddMediatRLocking().");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.Step("write"))))).Message.ShouldContain("AddMediatRLocking");
+        (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message.ShouldEndWith("call builder.AddRedisLocks().");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.Step("write"))))).Message.ShouldContain("AddRedisLocks");
     }
 
     private Task LoseAsync()

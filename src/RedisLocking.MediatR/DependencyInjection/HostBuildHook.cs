@@ -1,0 +1,85 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace RedisLocking.DependencyInjection;
+
+/// <summary>Defers a registration until the host is built, which is after the application has registered its services.</summary>
+/// <remarks>
+/// A host builder has no API for this, but its <c>Build</c> method raises the diagnostic event <c>HostBuilding</c>. <c>WebApplicationFactory</c>
+/// and the EF Core tools use the same event to add their services last. All state is stored in the properties of each builder.
+/// </remarks>
+internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
+{
+    private const string ListenerName = "Microsoft.Extensions.Hosting";
+    private const string EventName = "HostBuilding";
+
+    private static readonly object StageKey = new();
+    private static readonly object RegistrationKey = new();
+    private static readonly Lazy<IDisposable> Subscription = new(static () => DiagnosticListener.AllListeners.Subscribe(new HostBuildHook()));
+
+    private enum Stage
+    {
+        /// <summary>The event was raised, and the builder is running its callbacks. The last one runs the deferred registration.</summary>
+        Building,
+
+        Completed,
+    }
+
+    /// <summary>
+    /// Starts to listen for the event. <c>AddRedisLocks</c> calls this method by name (<c>AttributeGuards</c>) for an <see cref="IHostBuilder"/>,
+    /// which raises the event before it registers any services.
+    /// </summary>
+    public static void Subscribe() => _ = Subscription.Value;
+
+    /// <summary>Returns false if the services don't belong to a host builder that is going to run the registration.</summary>
+    public static bool TryDefer(IServiceCollection services, Action registration)
+    {
+        var descriptor = services.LastOrDefault(static service => service.ServiceType == typeof(HostBuilderContext));
+        if (descriptor?.ImplementationInstance is not HostBuilderContext context)
+            return false;
+
+        // Only HostApplicationBuilder, which WebApplicationBuilder also uses, has a mutable configuration and exposes its services before Build.
+        var isBeforeBuild = !context.Properties.TryGetValue(StageKey, out var stage) && context.Configuration is IConfigurationManager;
+        if (!isBeforeBuild && stage is not Stage.Building)
+            return false;
+
+        Subscribe();
+        context.Properties[RegistrationKey] = registration;
+        return true;
+    }
+
+    public void OnNext(DiagnosticListener value)
+    {
+        // The subscription ends when Build disposes the listener.
+        if (value.Name == ListenerName)
+            value.Subscribe(this, static name => name == EventName);
+    }
+
+    public void OnNext(KeyValuePair<string, object?> value)
+    {
+        if (value is not { Key: EventName, Value: IHostBuilder builder })
+            return;
+
+        builder.Properties[StageKey] = Stage.Building;
+        builder.ConfigureServices(static (context, _) => Complete(context));
+    }
+
+    public void OnCompleted()
+    {
+        // There is nothing to release.
+    }
+
+    public void OnError(Exception error)
+    {
+        // A DiagnosticListener never reports errors.
+    }
+
+    private static void Complete(HostBuilderContext context)
+    {
+        context.Properties[StageKey] = Stage.Completed;
+        if (context.Properties.Remove(RegistrationKey, out var registration))
+            ((Action)registration).Invoke();
+    }
+}
