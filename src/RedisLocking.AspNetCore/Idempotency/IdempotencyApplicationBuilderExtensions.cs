@@ -19,7 +19,9 @@ public static class IdempotencyApplicationBuilderExtensions
     /// After <c>AddRedisLocks</c>, it is needed only if later middleware must not run for a repeated request. After <c>AddIdempotency</c>,
     /// an idempotent endpoint refuses to run without it.
     /// </remarks>
-    /// <exception cref="InvalidOperationException"><c>AddRedisLocks</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// <c>AddRedisLocks</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.
+    /// </exception>
     public static IApplicationBuilder UseIdempotency(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);

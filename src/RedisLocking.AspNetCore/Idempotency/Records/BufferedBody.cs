@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.WebUtilities;
 using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Idempotency;
@@ -95,11 +94,11 @@ internal sealed class BufferedBody
 
     private static bool CanCreateTemporaryFile()
     {
+        // ASP.NET Core selects the folder in the same way.
+        var folder = Environment.GetEnvironmentVariable("ASPNETCORE_TEMP") ?? Path.GetTempPath();
         try
         {
-            using var oneByte = new MemoryStream([0]);
-            using var probe = new FileBufferingReadStream(oneByte, memoryThreshold: 0);
-            probe.ReadExactly(new byte[1]);
+            File.Create(Path.Combine(folder, Path.GetRandomFileName()), bufferSize: 1, FileOptions.DeleteOnClose).Dispose();
             return true;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
