@@ -10,7 +10,8 @@ namespace RedisLocking.MediatR.Tests.Containers;
 [Tier.Unit]
 public sealed class GeneratedSetupTests
 {
-    private static readonly object[] Requests = [new PlainRequest(), new OrderRequest(1), new InvoiceRequest(), new GenericRequest<int>(1), new ExportRequest()];
+    private static readonly object[] Requests =
+        [new PlainRequest(), new OrderRequest(1), new InvoiceRequest(), new GenericRequest<int>(1), new ExportRequest()];
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 60)];
 
@@ -48,7 +49,8 @@ public sealed class GeneratedSetupTests
     public async Task TryAdd_after_AddRedisLocks_registers_the_behavior_under_the_lock(bool usesHostBuilder)
     {
         using var log = new RecordedLog(LogLevel.Warning);
-        using var host = new ContainerSetup(usesHostBuilder, ContainerKind.Default, [SetupCall.AddRedisLocks, SetupCall.TryAdd, SetupCall.AddMediatR]).Build(log);
+        var setup = new ContainerSetup(usesHostBuilder, ContainerKind.Default, [SetupCall.AddRedisLocks, SetupCall.TryAdd, SetupCall.AddMediatR]);
+        using var host = setup.Build(log);
 
         (await SendAsync(host, new GenericRequest<int>(1))).ShouldBe([("AddedIfMissing", true), ("TracedHandler", true)]);
     }
