@@ -38,6 +38,7 @@ internal sealed class UnreachableHandlersCheck(IServiceProvider services) : IHos
             .Where(static type => !type.IsAbstract)
             .SelectMany(static type => type.GetInterfaces())
             .Where(unregistered.Contains);
-        return [.. unreachable.Select(static handler => handler.GenericTypeArguments[0].FullName!).Distinct().Order(StringComparer.Ordinal)];
+        var requests = unreachable.Select(static handler => handler.GenericTypeArguments[0].FullName!);
+        return [.. requests.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
     }
 }
