@@ -89,6 +89,13 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "A lock that is taken by hand and the lock of an attribute exclude each other only if their names are equal.");
 
+    public static readonly DiagnosticDescriptor MissingInterpolation = Make(
+        "RL0012",
+        "A lock name has a placeholder but isn't an interpolated string",
+        "The placeholder '{0}' isn't replaced with a value, so all callers acquire the same lock; write $ before the string",
+        DiagnosticSeverity.Warning,
+        "Only templates, such as the argument of [Locked], have placeholders. A string that is converted to LockName is used as is.");
+
     private static DiagnosticDescriptor Make(string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
         new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{Page}#{id.ToLowerInvariant()}");
 }

@@ -90,6 +90,14 @@ internal static class Mistakes
         return sameDay;
     }
 
+    public static IDistributedLock NotInterpolated(ILockProvider locks)
+    {
+        #region rl0012-wrong
+        var orderLock = locks.Mutex("order:{id}");   // write $"order:{id}"
+        #endregion
+        return orderLock;
+    }
+
     private static IResult PayAsync(string id) => Results.Ok(id);
 
     private static IResult ShowAsync(string id) => Results.Ok(id);
