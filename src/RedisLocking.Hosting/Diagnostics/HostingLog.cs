@@ -128,4 +128,11 @@ internal static partial class HostingLog
 
     [LoggerMessage(29, LogLevel.Warning, "Job '{Job}' could not be created at the start. Its runs fail unless the cause has ended by then")]
     public static partial void JobCannotBeCreatedYet(this ILogger logger, LockName job, Exception failure);
+
+    [LoggerMessage(
+        30,
+        LogLevel.Warning,
+        "The expression of job '{Job}' appears to be in the AWS format, which ends with the year. Here, the first of six fields is the second, "
+        + "so the job runs on a different schedule. Write '{Equivalent}' instead, and write weekdays by name, such as MON")]
+    public static partial void JobMayHaveAwsExpression(this ILogger logger, LockName job, string equivalent);
 }

@@ -48,7 +48,7 @@ internal sealed class LeaderElectedHost(
     {
         try
         {
-            while (true)
+            while (!election.IsContainerDisposed)
             {
                 if (await CampaignAsync(stoppingToken).ConfigureAwait(false) is { } leadership)
                     await LeadAsync(leadership, stoppingToken).ConfigureAwait(false);
@@ -57,6 +57,10 @@ internal sealed class LeaderElectedHost(
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
             // The application stops, and this server has already resigned.
+        }
+        catch (ObjectDisposedException) when (election.IsContainerDisposed)
+        {
+            // The host was disposed without StopAsync. Disposing the provider released the leadership.
         }
     }
 
@@ -86,7 +90,7 @@ internal sealed class LeaderElectedHost(
             status.StartLeading(leadership, Time.GetUtcNow());
             var failure = await RunServiceAsync(leadership, stoppingToken).ConfigureAwait(false);
             status.StopLeading();
-            if (stoppingToken.IsCancellationRequested)
+            if (stoppingToken.IsCancellationRequested || election.IsContainerDisposed)
             {
                 logger.Resigns(election.Name);
                 return;

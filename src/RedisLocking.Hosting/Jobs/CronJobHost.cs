@@ -35,6 +35,8 @@ internal sealed class CronJobHost(
         shared.Check();
         if (job.Schedule.NumberedWeekday is { } weekday)
             logger.JobMayHaveQuartzWeekday(job.Name, weekday);
+        if (job.Schedule.AwsEquivalent is { } equivalent)
+            logger.JobMayHaveAwsExpression(job.Name, equivalent);
         if (await job.Work.CheckAsync().ConfigureAwait(false) is { } failure)
             logger.JobCannotBeCreatedYet(job.Name, failure);
     }
@@ -78,6 +80,11 @@ internal sealed class CronJobHost(
         catch (Exception failure) when (stoppingToken.IsCancellationRequested || failure == _attempt?.Failure)
         {
             return TimeSpan.Zero;
+        }
+        catch (Exception) when (shared.IsContainerDisposed)
+        {
+            // The host is being disposed without StopAsync, and is about to cancel the stopping token.
+            return LongestSleep;
         }
         catch (LockLostException lost)
         {

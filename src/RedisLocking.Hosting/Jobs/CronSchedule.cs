@@ -8,6 +8,8 @@ internal sealed class CronSchedule
 {
     private const string Form = "Write five fields (minute hour day month weekday) such as '0 2 * * *', six with the seconds first, or a name such as '@daily'.";
 
+    private const string AwsAdvice = "If the expression is from AWS, remove cron( ) and the last field, which is the year.";
+
     private readonly string[] _fields;
     private readonly CronExpression _expression;
     private readonly TimeZoneInfo _zone;
@@ -35,6 +37,9 @@ internal sealed class CronSchedule
     /// </summary>
     public string? NumberedWeekday =>
         _fields is [_, _, _, "?", _, var weekday] && weekday.Split(',').Any(static item => item.Split('#', '/')[0].Any(char.IsDigit)) ? weekday : null;
+
+    /// <summary>Gets the equivalent five-field expression if this one is in the AWS format, or null if it isn't.</summary>
+    public string? AwsEquivalent => IsAwsFormat(_fields) ? string.Join(' ', _fields[..5]).Replace('?', '*') : null;
 
     /// <exception cref="FormatException">The expression or the zone is wrong. The message gives the reason and the allowed form.</exception>
     public static CronSchedule Parse(string? expression, string? timeZone) => new(expression ?? "", timeZone ?? "");
@@ -134,9 +139,13 @@ internal sealed class CronSchedule
         catch (Exception mistake) when (mistake is CronFormatException or MissingSeedException)
         {
             var reason = mistake is MissingSeedException ? "H is not supported" : mistake.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal).TrimEnd('.');
-            throw new FormatException($"The cron expression '{text}' is wrong ({reason}). {Form}", mistake);
+            var advice = IsAwsFormat(fields) ? $"{Form} {AwsAdvice}" : Form;
+            throw new FormatException($"The cron expression '{text}' is wrong ({reason}). {advice}", mistake);
         }
     }
+
+    // AWS has six fields with the year last, and requires '?' for either the day or the weekday. Here, those positions are the hour and the month.
+    private static bool IsAwsFormat(string[] fields) => fields is [_, _, "?", _, _, _] or [_, _, _, _, "?", _];
 
     private static TimeZoneInfo FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name.Trim(), out var zone)
         ? zone

@@ -12,6 +12,26 @@ internal sealed class FromProvider<T>(IServiceProvider services, object? key, Lo
 
     public bool IsCreated => _value is not null;
 
+    /// <summary>
+    /// Gets whether the service container is disposed. If a host is disposed without <c>StopAsync</c>, the container can dispose the provider
+    /// before the background services that use it are canceled.
+    /// </summary>
+    public bool IsContainerDisposed
+    {
+        get
+        {
+            try
+            {
+                _ = services.GetService(typeof(IServiceProvider));
+                return false;
+            }
+            catch (ObjectDisposedException)
+            {
+                return true;
+            }
+        }
+    }
+
     /// <summary>Throws what the application's factory throws. The next call tries again.</summary>
     public T Value => _value ??= create();
 
