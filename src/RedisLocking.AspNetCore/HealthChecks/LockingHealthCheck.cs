@@ -28,7 +28,7 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
         }
         catch (LockUnavailableException failure)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, "The store of the locks does not answer.", failure);
+            return new HealthCheckResult(context.Registration.FailureStatus, "The lock store is unavailable or rejected the command.", failure);
         }
     }
 

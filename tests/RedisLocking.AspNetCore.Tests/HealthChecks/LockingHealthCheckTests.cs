@@ -51,7 +51,7 @@ public sealed class LockingHealthCheckTests : IDisposable
         var entry = await CheckAsync();
 
         entry.Status.ShouldBe(HealthStatus.Unhealthy);
-        entry.Description.ShouldBe("The store of the locks does not answer.");
+        entry.Description.ShouldBe("The lock store is unavailable or rejected the command.");
         entry.Exception.ShouldBeOfType<LockUnavailableException>();
     }
 
