@@ -4,7 +4,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class EndpointTests
 {
-    private const string Remedy = "Call builder.Services.AddEndpointLocking().";
+    private const string Remedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddEndpointLocking().";
 
     private const string Locked = """app.MapPost("/", [Locked("a")] () => Work.Run());""";
     private const string Idempotent = """app.MapPost("/", [Idempotent] () => Work.Run());""";
@@ -42,7 +42,7 @@ public sealed class EndpointTests
 
     [Fact]
     public Task Without_the_package_the_start_fails_and_names_it() =>
-        new Application(Pipeline: Locked) { Without = "RedisLocking.AspNetCore" }.ShouldNotStartAsync($"{Remedy} It is in the package RedisLocking.AspNetCore.");
+        new Application(Pipeline: Locked) { Without = "RedisLocking.AspNetCore" }.ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.AspNetCore.");
 
     [Fact]
     public async Task An_application_without_attributes_needs_no_package() =>
@@ -67,7 +67,7 @@ public sealed class EndpointTests
 
     [Fact]
     public Task Without_a_provider_the_start_fails() =>
-        new Application(".AddEndpointLocking()", Locked) { Provider = "" }.ShouldNotStartAsync("call builder.Services.AddRedisLocking(");
+        new Application(".AddEndpointLocking()", Locked) { Provider = "" }.ShouldNotStartAsync("call builder.AddRedisLocks()");
 
     [Theory]
     [InlineData(null)]

@@ -22,7 +22,7 @@ public sealed class FencedTests
     {
         var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute) { Head = Declaration, Without = without };
 
-        await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.Services.AddEndpointLocking().");
+        await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.AddRedisLocks().");
         (await application.WarningsAsync()).ShouldBe(["RL0010"]);
     }
 

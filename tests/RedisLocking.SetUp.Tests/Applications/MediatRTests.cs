@@ -4,7 +4,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class MediatRTests
 {
-    private const string Remedy = "Call builder.Services.AddMediatRLocking().";
+    private const string Remedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddMediatRLocking().";
     private const string AddMediatR = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())";
     private const string AddMediatRWithLocks = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>().AddLocking())";
     private const string Locked = """[Locked("order:{Id}")]""";
@@ -27,7 +27,7 @@ public sealed class MediatRTests
 
     [Fact]
     public Task Without_the_package_the_start_fails_and_names_it() =>
-        (Shop(AddMediatR) with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync($"{Remedy} It is in the package RedisLocking.MediatR.");
+        (Shop(AddMediatR) with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.MediatR.");
 
     [Fact]
     public Task An_application_that_removes_the_behavior_does_not_start() =>

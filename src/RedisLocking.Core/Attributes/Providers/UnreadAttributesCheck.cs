@@ -72,5 +72,5 @@ internal sealed class UnreadAttributesCheck(
         select AttributeWithoutReader.OnRequest(request, Remedy(services, AttributeWithoutReader.AddRequests, "RedisLocking.MediatR"));
 
     private static string Remedy(IServiceProvider services, string call, string package) =>
-        RecommendedSetUp.IsIn(services) ? $"Add the package {package}." : $"{call} It is in the package {package}.";
+        RecommendedSetUp.IsIn(services) ? $"Add the package {package}." : $"{call} Both require the package {package}.";
 }

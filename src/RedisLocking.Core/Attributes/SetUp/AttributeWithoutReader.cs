@@ -14,8 +14,8 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     public const string Idempotent = "Idempotent";
     public const string Fenced = "Fenced";
 
-    public const string AddEndpoints = "Call builder.Services.AddEndpointLocking().";
-    public const string AddRequests = "Call builder.Services.AddMediatRLocking().";
+    public const string AddEndpoints = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddEndpointLocking().";
+    public const string AddRequests = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddMediatRLocking().";
 
     public static AttributeWithoutReader OnEndpoint(string name, object? endpoint, string remedy = AddEndpoints) =>
         new(AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' is [{name}], but nothing is registered that reads the attribute. {remedy}");

@@ -8,6 +8,6 @@ internal static class MissingProvider
     public static ILockProvider Require(IServiceProvider services) =>
         services.GetService<ILockProvider>()
         ?? throw new InvalidOperationException(
-            "No lock provider is registered: call builder.AddRedisLocks(). "
-            + "Or call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
+            "No lock provider is registered: call builder.AddRedisLocks(). In a test, call services.AddTestLocking(). "
+            + "For locks within a single process, call builder.Services.AddInMemoryLocking().");
 }
