@@ -20,9 +20,12 @@ internal static partial class ServerErrors
     private const string Layout = "LAYOUT ";
     private const string Identify = "IDENTIFY ";
 
-    // The script was sent to a server that cannot run it, or not yet.
-    private static readonly string[] ElsewhereCodes = ["READONLY ", "MASTERDOWN ", "NOREPLICAS ", "LOADING ", "CLUSTERDOWN ", "MOVED ", "ASK "];
-    private static readonly string[] BusyCodes = ["TRYAGAIN ", "BUSY "];
+    // The script was sent to a server that cannot run it.
+    private static readonly string[] ElsewhereCodes = ["READONLY ", "MASTERDOWN ", "NOREPLICAS ", "CLUSTERDOWN ", "MOVED ", "ASK "];
+
+    // The server will accept the script later. LOADING must not start a search for the primary: the client sends PING during the search, and
+    // closes the connection if the reply is LOADING.
+    private static readonly string[] BusyCodes = ["TRYAGAIN ", "BUSY ", "LOADING "];
 
     // The client's own messages for a MOVED or an ASK that it could not follow.
     private static readonly string[] UnfollowedRedirects = ["Endpoint ", "Key has MOVED ", "The server redirected "];
@@ -159,7 +162,15 @@ internal static partial class ServerErrors
             return Explain(ClientDetails().Replace(error, ""));
 
         var text = error[(error.IndexOf(';', StringComparison.Ordinal) + 1)..].Trim();
-        return IsMissingPermission(error) ? RefusedLogin.RefusedHandshake : ClientDetails().Replace(text, "");
+        if (IsMissingPermission(error))
+            return RefusedLogin.RefusedHandshake;
+
+        // At maxclients, Redis sends an error and closes the connection. The client often reports only that the socket was closed.
+        var wasClosed = error.Contains(nameof(ConnectionFailureType.SocketClosed), StringComparison.Ordinal);
+        var advice = wasClosed || error.Contains("max number of clients", StringComparison.Ordinal)
+            ? "check that Redis is running and hasn't reached its maxclients limit"
+            : "check that Redis is running, and that the host, port, and ssl option in the connection string are correct";
+        return $"{ClientDetails().Replace(text, "")}; {advice}";
     }
 
     private static bool IsMissingPermission(string error) => MissingPermission.Any(words => error.Contains(words, StringComparison.Ordinal));

@@ -18,7 +18,6 @@ public sealed class ServerErrorsTests
     [InlineData("@user_script: 32: -READONLY You can't write against a read only replica.")] // redis.pcall below 7
     [InlineData("@user_script: 32: -NOREPLICAS Not enough good replicas to write.")]
     [InlineData("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")]
-    [InlineData("LOADING Redis is loading the dataset in memory")]
     [InlineData("CLUSTERDOWN The cluster is down")]
     public void Another_server_is_asked(string answer)
     {
@@ -96,7 +95,9 @@ public sealed class ServerErrorsTests
 
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'echo' command", RefusedLogin.RefusedHandshake)]
-    [InlineData("ERR max number of clients reached", "ERR max number of clients reached")]
+    [InlineData("ERR max number of clients reached", "ERR max number of clients reached; check that Redis is running and hasn't reached its maxclients limit")]
+    [InlineData("SocketClosed (ReadEndOfStream)", "SocketClosed (ReadEndOfStream); check that Redis is running and hasn't reached its maxclients limit")]
+    [InlineData("UnableToConnect", "UnableToConnect; check that Redis is running, and that the host, port, and ssl option in the connection string are correct")]
     public void A_refused_connection_is_told_without_the_counters_of_the_client(string answer, string told) =>
         ServerErrors.Explain(Failed(ConnectionFailureType.UnableToConnect, $"No connection is active; {answer}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
             .ShouldBe($"there is no connection to Redis ({told})");
