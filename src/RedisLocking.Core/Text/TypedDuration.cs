@@ -13,7 +13,7 @@ internal static class TypedDuration
     private static readonly SearchValues<char> EndsOfUnits = SearchValues.Create(" 0123456789.");
 
     // This limit is longer than any wait or TTL, but small enough that adding a few durations can't overflow.
-    private static readonly TimeSpan Longest = TimeSpan.FromDays(1000);
+    public static readonly TimeSpan MaxValue = TimeSpan.FromDays(1000);
 
     private static readonly (string Name, TimeSpan Length)[] Units =
     [
@@ -48,12 +48,12 @@ internal static class TypedDuration
             var hasMisplacedFraction = !rest.IsEmpty && !decimal.IsInteger(number);
             if (unit >= before || hasMisplacedFraction)
                 return false;
-            sum += number < Longest.Ticks / unit.Ticks ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : Longest;
+            sum += number < MaxValue.Ticks / unit.Ticks ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : MaxValue;
             before = unit;
         }
         while (!rest.IsEmpty);
 
-        duration = sum < Longest ? sum : Longest;
+        duration = sum < MaxValue ? sum : MaxValue;
         return true;
     }
 

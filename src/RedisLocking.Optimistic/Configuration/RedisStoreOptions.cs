@@ -6,7 +6,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Optimistic;
 
 /// <summary>Options of a <see cref="RedisVersionedStore"/>. They are checked when the application starts, and an error names the invalid option.</summary>
-public sealed class RedisStoreOptions
+public sealed class RedisStoreOptions : IRedisOptions
 {
     /// <summary>
     /// The Redis server, in the form of <see cref="RedisLockOptions.ConnectionString"/>: one server, Sentinels with
@@ -54,5 +54,14 @@ public sealed class RedisStoreOptions
     /// <value>Default: the web defaults of ASP.NET Core, with camel case.</value>
     public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.Usual();
 
-    internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient);
+    /// <inheritdoc cref="IRedisOptions.SettingWarnings"/>
+    internal IReadOnlyList<string> SettingWarnings { get; set; } = [];
+
+    IReadOnlyList<string> IRedisOptions.SettingWarnings => SettingWarnings;
+
+    IReadOnlyList<string> IRedisOptions.ConnectionStrings => ConnectionString is null ? [] : [ConnectionString];
+
+    Func<string, RedisLogin?>? IRedisOptions.FindReloadedLogin { get; set; }
+
+    internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient, ((IRedisOptions)this).FindReloadedLogin);
 }

@@ -8,6 +8,10 @@ internal sealed class RedisStoreOptionsValidator : IValidateOptions<RedisStoreOp
     public ValidateOptionsResult Validate(string? name, RedisStoreOptions options)
     {
         var errors = RedisStoreOptionsRules.FindErrors(options);
-        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors.Select(rule => $"{nameof(RedisStoreOptions)}.{rule}"));
+        if (errors.Count == 0)
+            return ValidateOptionsResult.Success;
+
+        // The warnings won't be logged, and they often explain the error.
+        return ValidateOptionsResult.Fail([.. errors.Select(rule => $"{nameof(RedisStoreOptions)}.{rule}"), .. options.SettingWarnings]);
     }
 }

@@ -92,7 +92,7 @@ public static class RedisOptimisticServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var name = key is null ? Options.Options.DefaultName : OptionsName.Of(key);
-        configure(services.AddOptions<RedisStoreOptions>(name).ValidateOnStart());
+        configure(services.AddOptions<RedisStoreOptions>(name).AddSettingsMonitor().ValidateOnStart());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RedisStoreOptions>, RedisStoreOptionsValidator>());
         StartConnector.Add<IVersionedStore>(services, key);
         return key is null
@@ -103,11 +103,17 @@ public static class RedisOptimisticServiceCollectionExtensions
     private static RedisVersionedStore Make(IServiceProvider services, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisStoreOptions>>().Get(name);
+        var settings = services.GetRequiredService<SettingsMonitor<RedisStoreOptions>>();
+        settings.LogWarnings(name, options);
+
         var time = services.GetService<TimeProvider>();
         var loggers = services.GetService<ILoggerFactory>();
         var meters = services.GetService<IMeterFactory>();
         if (connection is null && options.ConnectionString is not null)
+        {
+            settings.MonitorReloads(name, options);
             return new RedisVersionedStore(options, time, loggers, meters);
+        }
 
         var multiplexer = connection is not null ? connection(services) : services.GetService<IConnectionMultiplexer>();
         if (multiplexer is not null)
@@ -115,7 +121,9 @@ public static class RedisOptimisticServiceCollectionExtensions
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
             ?? throw new InvalidOperationException($"The versioned store has no Redis: set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.ConnectionString)} or {ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
-        return new RedisVersionedStore(options, time, loggers, meters);
+        var store = new RedisVersionedStore(options, time, loggers, meters);
+        settings.MonitorReloads(name, options, usesDefaultConnectionString: true);
+        return store;
     }
 
     private static Action<RedisStoreOptions> With(string connectionString, Action<RedisStoreOptions>? configure)

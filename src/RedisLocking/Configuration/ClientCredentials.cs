@@ -2,17 +2,29 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Configuration;
 
-/// <summary>The settings of our clients that can change while the process runs. They are read again for each new client.</summary>
+/// <summary>The settings of library-managed clients that can change while the process runs. They're read again for each new client.</summary>
 /// <param name="PasswordFile">The file with the password, if there is one.</param>
 /// <param name="ConfigureClient">The application's callback, if there is one.</param>
-internal readonly record struct ClientCredentials(string? PasswordFile, Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient)
+/// <param name="FindReloadedLogin">Gets the reloaded login for a connection string, if the configuration is monitored.</param>
+internal readonly record struct ClientCredentials(
+    string? PasswordFile, Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient, Func<string, RedisLogin?>? FindReloadedLogin = null)
 {
     /// <summary>Whether a new client may get other credentials than the last one.</summary>
-    public bool CanChange => PasswordFile is not null || ConfigureClient is not null;
+    public bool CanChange => !AreFromConnectionString || GetReloadedLogin() is not null;
+
+    public bool AreFromConnectionString => PasswordFile is null && ConfigureClient is null;
 
     /// <summary>Where the password comes from, for messages.</summary>
     public string Source =>
         ConfigureClient is not null ? nameof(ConfigureClient)
         : PasswordFile is not null ? $"{nameof(PasswordFile)} '{PasswordFile}'"
         : "the connection string";
+
+    private string? OriginalConnectionString { get; init; }
+
+    /// <summary>Selects the connection string whose reloaded login applies. Each server in a quorum has its own.</summary>
+    public ClientCredentials For(string connectionString) => this with { OriginalConnectionString = connectionString };
+
+    /// <summary>Gets the login that replaces the one in the connection string, or null if a reload has never changed it.</summary>
+    public RedisLogin? GetReloadedLogin() => OriginalConnectionString is null ? null : FindReloadedLogin?.Invoke(OriginalConnectionString);
 }

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking;
 
 /// <summary>Options for locks in Redis. They are checked when the application starts, and an error names the invalid option.</summary>
-public sealed class RedisLockOptions
+public sealed class RedisLockOptions : IRedisOptions
 {
     /// <summary>
     /// The Redis server, as a connection string of StackExchange.Redis (<c>host:6379,password=…,ssl=true</c>) or as a URL
@@ -152,7 +152,16 @@ public sealed class RedisLockOptions
 
     internal TimeSpan EffectiveMaxTurn => LocalPassBudget == TimeSpan.Zero ? TimeSpan.Zero : MaxTurn ?? (IsBudgetChosen ? TimeSpan.Zero : DefaultMaxTurn);
 
-    internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient);
+    /// <inheritdoc cref="IRedisOptions.SettingWarnings"/>
+    internal IReadOnlyList<string> SettingWarnings { get; set; } = [];
+
+    IReadOnlyList<string> IRedisOptions.SettingWarnings => SettingWarnings;
+
+    IReadOnlyList<string> IRedisOptions.ConnectionStrings => ConnectionString is null ? [.. Quorum] : [ConnectionString];
+
+    Func<string, RedisLogin?>? IRedisOptions.FindReloadedLogin { get; set; }
+
+    internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient, ((IRedisOptions)this).FindReloadedLogin);
 
     internal TimeSpan HoldOff => RestartHoldOff ?? TimeSpan.FromMinutes(1);
 

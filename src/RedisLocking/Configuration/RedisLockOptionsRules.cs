@@ -85,7 +85,8 @@ internal static class RedisLockOptionsRules
             return "it is empty.";
         try
         {
-            return ConnectionString.Read(connectionString).EndPoints.Count == 0 ? "it names no server." : null;
+            ConnectionString.Parse(connectionString);
+            return null;
         }
         catch (FormatException unreadable)
         {

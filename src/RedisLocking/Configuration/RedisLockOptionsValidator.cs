@@ -11,6 +11,10 @@ internal sealed class RedisLockOptionsValidator(string? name) : IValidateOptions
             return ValidateOptionsResult.Skip;
 
         var broken = RedisLockOptionsRules.Broken(options);
-        return broken.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(broken.Select(rule => $"{nameof(RedisLockOptions)}.{rule}"));
+        if (broken.Count == 0)
+            return ValidateOptionsResult.Success;
+
+        // The warnings won't be logged, and they often explain the error, as for a TTL of 30 that was read as 30 days.
+        return ValidateOptionsResult.Fail([.. broken.Select(rule => $"{nameof(RedisLockOptions)}.{rule}"), .. options.SettingWarnings]);
     }
 }

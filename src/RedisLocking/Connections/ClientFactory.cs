@@ -32,11 +32,17 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
 
     /// <summary>Creates a client, and waits for its first attempts to connect. It may be returned without a connection, and then goes on trying.</summary>
     /// <param name="attempts">The number of these attempts. Null takes it from the options.</param>
-    /// <exception cref="ClientSetupException">The password file or the callback failed.</exception>
+    /// <exception cref="ClientSetupException">The connection string has no valid server, or the password file or the callback failed.</exception>
     public async Task<IConnectionMultiplexer> ConnectAsync(int? attempts = null)
     {
         // Connecting resolves names and may block for a while, so it must not run on the caller's thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (options.EndPoints.Count == 0)
+        {
+            _failure = $"ConnectionString has no valid server address (write {ConnectionString.Formats})";
+            throw new ClientSetupException(_failure);
+        }
+
         var current = credentials.CanChange ? await SetUpAsync().ConfigureAwait(false) : options;
         var client = await ConnectAsync(current, attempts).ConfigureAwait(false);
         if (ClientView.MissesCluster(client) && !_needsResp3)
@@ -46,7 +52,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             client = await ConnectAsync(current, attempts).ConfigureAwait(false);
         }
 
-        _failure = await RefusedLogin.ExplainAsync(client, credentials).ConfigureAwait(false);
+        _failure = await RefusedLogin.ExplainAsync(client, credentials, current.Password).ConfigureAwait(false);
         return client;
     }
 

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Completes the options of a new client with the password file and the application's callback.</summary>
+/// <summary>Completes the options of a new client with the reloaded login, the password file, and the application's callback.</summary>
 internal static class ClientSetup
 {
     private const string Callback = nameof(ClientCredentials.ConfigureClient);
@@ -33,6 +33,7 @@ internal static class ClientSetup
     private static async Task<ConfigurationOptions> ApplyAsync(ConfigurationOptions original, ClientCredentials credentials, CancellationToken cancellationToken)
     {
         var options = original.Clone();
+        credentials.GetReloadedLogin()?.ApplyTo(options);
         if (credentials.PasswordFile is { } path)
             options.Password = ReadPassword(path);
         if (credentials.ConfigureClient is not { } configure)

@@ -2,5 +2,5 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>A client could not be created, because the password file or the application's callback failed. The next attempt may succeed.</summary>
+/// <summary>A client couldn't be created, because the connection string has no valid server, or the password file or the callback failed.</summary>
 internal sealed class ClientSetupException(string message, Exception? innerException = null) : RedisException(message, innerException);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
 using RedisLocking.Core.Threads;
+using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -29,12 +30,18 @@ internal sealed partial class RedisConnection
     /// <summary>Returns why a new client could not be set up or log in.</summary>
     private Func<string?> Trouble { get; init; } = static () => null;
 
-    public static RedisConnection To(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default) =>
-        To(new ClientFactory(ConnectionText.Parse(connectionString), credentials, clock), clock, logger);
+    public static RedisConnection To(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default)
+    {
+        var parsed = ConnectionString.Parse(connectionString);
+        if (parsed.IsMalformed)
+            logger.InvalidSetting($"{nameof(RedisLockOptions.ConnectionString)} {ParsedConnectionString.MalformedPart}");
+        return To(new ClientFactory(ConnectionText.WithRequired(parsed.Options), credentials.For(connectionString), clock), clock, logger);
+    }
 
     public static RedisConnection To(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
-        var connection = string.IsNullOrEmpty(factory.Options.ServiceName) ? Watched(factory, clock, logger) : Followed(factory, clock, logger);
+        var hasSentinels = !string.IsNullOrEmpty(factory.Options.ServiceName) && factory.Options.EndPoints.Count > 0;
+        var connection = hasSentinels ? Followed(factory, clock, logger) : Watched(factory, clock, logger);
         connection.WhenOpened(connection.Spare!.Follow);
         connection.WhenRestored(connection.Spare.Suspect);
         return connection;

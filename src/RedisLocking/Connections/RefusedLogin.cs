@@ -18,12 +18,12 @@ internal static class RefusedLogin
     private const int MostMoments = 10;
 
     /// <summary>The refusal for people. Null if the client is connected, or has failed for another reason.</summary>
-    public static async Task<string?> ExplainAsync(IConnectionMultiplexer client, ClientCredentials credentials)
+    public static async Task<string?> ExplainAsync(IConnectionMultiplexer client, ClientCredentials credentials, string? password)
     {
         for (var moments = 0; moments < MostMoments && !client.IsConnected; moments++)
         {
             if (await RecordedFailureAsync(client).ConfigureAwait(false) is { } failure)
-                return Explain(failure, credentials);
+                return Explain(failure, credentials, password);
             await Task.Delay(Moment, TimeProvider.System).ConfigureAwait(false);
         }
 
@@ -44,14 +44,22 @@ internal static class RefusedLogin
         }
     }
 
-    private static string? Explain(Exception? failure, ClientCredentials credentials) => failure switch
+    private static string? Explain(Exception? failure, ClientCredentials credentials, string? password) => failure switch
     {
         null => null,
         AuthenticationException => $"the TLS handshake with Redis failed ({failure.Message.TrimEnd('.')})",
         _ when failure.Message.Contains("NOAUTH", StringComparison.Ordinal) =>
             $"Redis refused the login, because the user or the password from {credentials.Source} is missing, wrong or expired"
-            + (credentials.CanChange ? "" : ": set password=… there"),
+            + GetAdvice(credentials, password),
         _ when failure.Message.Contains("NOPERM", StringComparison.Ordinal) => RefusedHandshake,
-        _ => Explain(failure.InnerException, credentials),
+        _ => Explain(failure.InnerException, credentials, password),
+    };
+
+    private static string GetAdvice(ClientCredentials credentials, string? password) => password switch
+    {
+        _ when !credentials.AreFromConnectionString => "",
+        null or "" => " (set password=… in the connection string)",
+        ['"', .., '"'] or ['\'', .., '\''] => " (the quotes were sent as part of the password; set password=… without them unless it has a comma)",
+        _ => " (set password=… and user=… to the current credentials)",
     };
 }

@@ -69,7 +69,7 @@ public static class RedisLockingServiceCollectionExtensions
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddProvider(key: null, options => options.Bind(section), connection: null);
+        return services.AddProvider(key: null, options => ReadSection(options, section), connection: null);
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ public static class RedisLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddProvider(key, options => options.Bind(section), connection: null);
+        return services.AddProvider(key, options => ReadSection(options, section), connection: null);
     }
 
     internal static IServiceCollection AddProvider(
@@ -110,6 +110,7 @@ public static class RedisLockingServiceCollectionExtensions
         var name = key is null ? Options.Options.DefaultName : OptionsName.Of(key);
         configure(services.AddOptions<RedisLockOptions>(name)
             .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.Runs(services))
+            .AddSettingsMonitor()
             .ValidateOnStart());
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
         AttributeGuards.Add(services);
@@ -129,6 +130,12 @@ public static class RedisLockingServiceCollectionExtensions
         }
 
         return services;
+    }
+
+    private static void ReadSection(OptionsBuilder<RedisLockOptions> builder, IConfiguration section)
+    {
+        builder.Services.AddSingleton<IOptionsChangeTokenSource<RedisLockOptions>>(new ConfigurationChangeTokenSource<RedisLockOptions>(builder.Name, section));
+        builder.Configure(options => RedisLockSection.Bind(section, options));
     }
 
     private static ILockAdministration AdministrationOf(ILockProvider locks) => ProviderFeatures.Find<ILockAdministration>(locks)
@@ -154,6 +161,19 @@ public static class RedisLockingServiceCollectionExtensions
         IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
+        var settings = services.GetRequiredService<SettingsMonitor<RedisLockOptions>>();
+        settings.LogWarnings(name, options);
+
+        // If the options have no connection string, CreateProvider might assign the default one.
+        var hadConnectionString = options.ConnectionString is not null || options.Quorum.Count > 0;
+        var provider = CreateProvider(services, key, options, connection, connectionName);
+        settings.MonitorReloads(name, options, usesDefaultConnectionString: !hadConnectionString);
+        return provider;
+    }
+
+    private static ILockProvider CreateProvider(
+        IServiceProvider services, object? key, RedisLockOptions options, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
+    {
         var time = ProviderClock.Select(services, key);
         var loggers = services.GetService<ILoggerFactory>();
         var meters = services.GetService<IMeterFactory>();

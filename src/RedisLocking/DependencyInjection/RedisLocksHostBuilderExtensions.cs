@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RedisLocking;
+using RedisLocking.Configuration;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.DependencyInjection;
 
@@ -10,8 +11,6 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Sets up locks in Redis in the recommended way.</summary>
 public static class RedisLocksHostBuilderExtensions
 {
-    private const string Section = "RedisLocking";
-
     /// <summary>
     /// Registers <see cref="ILockProvider"/>, and makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints and MediatR requests, if
     /// their packages are installed. The application's own validation still answers a request with a missing or odd value. An attribute
@@ -53,7 +52,10 @@ public static class RedisLocksHostBuilderExtensions
     private static void Add(IServiceCollection services, string? connectionName, Action<RedisLockOptions>? configure)
     {
         services.AddProvider(key: null, options => Configure(options, connectionName, configure), connection: null, connectionName);
-        services.Configure<LockPolicies>(static policies => policies.AcceptAnyValue = true);
+
+        // Insert the default first, so that the application can override it before or after this call.
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<LockPolicies>>(
+            new ConfigureOptions<LockPolicies>(static policies => policies.AcceptAnyValue = true)));
         if (connectionName is not null)
             services.AddHostedService<ConnectionStringCheck>();
         AttributeGuards.AddAdapters(services);
@@ -63,8 +65,9 @@ public static class RedisLocksHostBuilderExtensions
         .Configure<IConfiguration>((options, configuration) =>
         {
             // The binder sets every property, also one that the section lacks.
-            var isBudgetChosen = options.IsBudgetChosen || configuration[$"{Section}:{nameof(options.LocalPassBudget)}"] is not null;
-            configuration.GetSection(Section).Bind(options);
+            var section = configuration.GetSection(RedisLockSection.DefaultName);
+            var isBudgetChosen = options.IsBudgetChosen || section[nameof(options.LocalPassBudget)] is not null;
+            RedisLockSection.Bind(section, options);
             options.IsBudgetChosen = isBudgetChosen;
             options.DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
             configure?.Invoke(options);
@@ -76,5 +79,7 @@ public static class RedisLocksHostBuilderExtensions
             {
                 options.ConnectionString = text;
             }
+
+            options.SettingWarnings = [.. options.SettingWarnings, .. MisplacedSettings.GetWarnings(configuration, options)];
         });
 }

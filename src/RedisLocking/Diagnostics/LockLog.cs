@@ -75,4 +75,20 @@ internal static partial class LockLog
 
     [LoggerMessage(40, LogLevel.Warning, "None of the {Count} servers of the quorum has data of RedisLocking or shows a loss of data, so they vote without waiting for {HoldOff}. This is expected once, when RedisLocking replaces another library")]
     public static partial void UnusedServersAdmitted(this ILogger logger, int count, TimeSpan holdOff);
+
+    [LoggerMessage(60, LogLevel.Warning, "Check the RedisLocking configuration: {Problem}")]
+    public static partial void InvalidSetting(this ILogger logger, string problem);
+
+    [LoggerMessage(61, LogLevel.Information, "The credentials for Redis at {EndPoints} were reloaded. They will be used for the next reconnect")]
+    public static partial void CredentialsReloaded(this ILogger logger, string endPoints);
+
+    [LoggerMessage(
+        62,
+        LogLevel.Warning,
+        "A configuration reload changed {Settings}. Restart the application to apply the change. Until then, this process doesn't share locks or "
+        + "values with processes that use a different server, database, or prefix")]
+    public static partial void RestartRequired(this ILogger logger, string settings);
+
+    [LoggerMessage(63, LogLevel.Warning, "The reloaded RedisLocking configuration is invalid, so the previous settings remain in use. {Reason}")]
+    public static partial void ReloadedSettingsInvalid(this ILogger logger, string reason);
 }

@@ -54,6 +54,18 @@ public sealed class ConnectionStringTests
         refused.Message.ShouldNotContain("secret");
     }
 
+    [Theory]
+    [InlineData("cache_1.internal.,[::1]:7000,10.0.0.1", false, "cache_1.internal.:0", "[::1]:7000", "10.0.0.1:0")]
+    [InlineData("!/run/redis@main/redis.sock", false, "/run/redis@main/redis.sock")]
+    [InlineData("localhost,abortConnect false", true, "localhost:0")]
+    [InlineData("a:6379,b:6379/0,c:6379", true, "a:6379", "c:6379")]
+    [InlineData("user:secret@a:6379,b:6379", true, "b:6379")]
+    public void Parse_keeps_the_valid_servers_and_reports_other_entries(string text, bool isMalformed, params string[] servers)
+    {
+        ConnectionString.Parse(text).IsMalformed.ShouldBe(isMalformed);
+        ServersOf(text).ShouldBe(servers);
+    }
+
     // Port 0: the client takes the default.
     private static IEnumerable<string> ServersOf(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointText.Of);
 }

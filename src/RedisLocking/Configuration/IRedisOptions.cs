@@ -1,0 +1,18 @@
+namespace RedisLocking.Configuration;
+
+/// <summary>The members that the options of the lock provider and the versioned store have in common.</summary>
+internal interface IRedisOptions
+{
+    string? ConnectionString { get; set; }
+
+    string KeyPrefix { get; }
+
+    /// <summary>Gets the connection strings of the servers in a quorum, or else <see cref="ConnectionString"/> if it's set.</summary>
+    IReadOnlyList<string> ConnectionStrings { get; }
+
+    /// <summary>Gets the problems that were found while the options were read from the configuration.</summary>
+    IReadOnlyList<string> SettingWarnings { get; }
+
+    /// <summary>Gets or sets <see cref="ReloadedLogins.Find"/>. Null if the options aren't registered for dependency injection.</summary>
+    Func<string, RedisLogin?>? FindReloadedLogin { get; set; }
+}

@@ -1,0 +1,78 @@
+using System.Net;
+using System.Net.Sockets;
+using StackExchange.Redis;
+
+namespace RedisLocking.Configuration;
+
+/// <summary>
+/// Removes the parts of a parsed connection string that might be misplaced credentials. StackExchange.Redis accepts almost any string as a host
+/// name, such as <c>user:password@host</c>. It would send that name to the DNS server and include it in its exceptions.
+/// </summary>
+internal static class MalformedServers
+{
+    private const string PasswordKeyword = "password";
+
+    /// <summary>Removes the malformed parts, and returns whether there were any.</summary>
+    /// <param name="options">The parsed options.</param>
+    /// <param name="text">The comma-separated list that was parsed.</param>
+    public static bool Remove(ConfigurationOptions options, string text)
+    {
+        var entries = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var hasUserInfo = entries.Any(entry => !IsOption(entry) && entry.Contains('@') && !IsValid(EndPointCollection.TryParse(entry)));
+        var foundMalformedEntry = false;
+        var followsPassword = false;
+        List<EndPoint> servers = [];
+        foreach (var entry in entries)
+        {
+            if (IsOption(entry))
+            {
+                foundMalformedEntry |= HasMisplacedPassword(entry);
+                followsPassword = servers.Count > 0 && entry.StartsWith(PasswordKeyword, StringComparison.OrdinalIgnoreCase);
+                continue;
+            }
+
+            // If a password contains commas, its fragments look like host names without a port.
+            var endPoint = EndPointCollection.TryParse(entry);
+            var mightBeFragment = endPoint is DnsEndPoint { Port: 0 } && (hasUserInfo || foundMalformedEntry || followsPassword);
+            if (IsValid(endPoint) && !mightBeFragment)
+                servers.Add(endPoint!);
+            else
+                foundMalformedEntry = true;
+        }
+
+        if (foundMalformedEntry)
+            RemoveMalformedParts(options, servers);
+        return foundMalformedEntry;
+    }
+
+    private static bool IsValid(EndPoint? endPoint) => endPoint switch
+    {
+        IPEndPoint => true,
+        DnsEndPoint { Host: var host } => host.All(IsHostCharacter) && !host.Equals(PasswordKeyword, StringComparison.OrdinalIgnoreCase),
+        UnixDomainSocketEndPoint => endPoint.ToString() is ['/' or '@', ..] || !endPoint.ToString()!.Contains('@'),
+        _ => false,
+    };
+
+    private static void RemoveMalformedParts(ConfigurationOptions options, List<EndPoint> servers)
+    {
+        foreach (var endPoint in options.EndPoints.Except(servers).ToList())
+            options.EndPoints.Remove(endPoint);
+
+        // These options appear in messages.
+        options.ServiceName = RemovePassword(options.ServiceName);
+        options.ClientName = RemovePassword(options.ClientName);
+        options.SslHost = RemovePassword(options.SslHost);
+        options.User = RemovePassword(options.User);
+    }
+
+    private static bool IsHostCharacter(char character) => char.IsLetterOrDigit(character) || character is '.' or '-' or '_';
+
+    private static bool IsOption(string entry) => entry.IndexOf('=') > 0;
+
+    // The separator isn't a comma, as in "serviceName=main;password=secret".
+    private static bool HasMisplacedPassword(string option) => IndexOfPassword(option) > 0;
+
+    private static string? RemovePassword(string? value) => value is not null && IndexOfPassword(value) is var index and >= 0 ? value[..index] : value;
+
+    private static int IndexOfPassword(string text) => text.IndexOf($"{PasswordKeyword}=", StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,27 @@
+using Microsoft.Extensions.Configuration;
+using RedisLocking.Settings;
+
+namespace RedisLocking.Configuration;
+
+/// <summary>Reads <see cref="RedisLockOptions"/> from a configuration section.</summary>
+internal static class RedisLockSection
+{
+    /// <summary>The name of the section that <c>AddRedisLocks</c> reads.</summary>
+    public const string DefaultName = "RedisLocking";
+
+    /// <summary>Gets the settings that the section can contain.</summary>
+    public static IReadOnlyList<SettingDefinition> Definitions { get; } = [.. SettingDefinition.FromProperties(typeof(RedisLockOptions)).Select(AddChildren)];
+
+    /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A value can't be converted to the type of its option.</exception>
+    public static void Bind(IConfiguration section, RedisLockOptions options)
+    {
+        // A section with a different name, such as Redis, often contains the settings of a cache as well.
+        var isShared = !DefaultName.Equals((section as IConfigurationSection)?.Key, StringComparison.OrdinalIgnoreCase);
+        var (values, warnings) = OptionsSection.Read<RedisLockOptions>(section, Definitions, isShared);
+        values.Bind(options);
+        options.SettingWarnings = [.. options.SettingWarnings, .. warnings];
+    }
+
+    private static SettingDefinition AddChildren(SettingDefinition definition) =>
+        definition.Type == typeof(DeadlockOptions) ? definition with { Children = SettingDefinition.FromProperties(typeof(DeadlockOptions)) } : definition;
+}

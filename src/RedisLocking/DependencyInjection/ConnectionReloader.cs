@@ -1,0 +1,95 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RedisLocking.Configuration;
+using RedisLocking.Connections;
+using RedisLocking.Diagnostics;
+using StackExchange.Redis;
+
+namespace RedisLocking.DependencyInjection;
+
+/// <summary>
+/// Applies a reloaded user name and password to future Redis clients. Any other change to the connection requires a restart, because the leases
+/// of this process exist only on the original server and under the original prefix.
+/// </summary>
+/// <param name="original">The options that are in use.</param>
+/// <param name="logins">Receives the reloaded logins.</param>
+/// <param name="readOptions">Creates the options from the current configuration.</param>
+/// <param name="logger">The logger.</param>
+internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins logins, Func<IRedisOptions> readOptions, ILogger logger)
+{
+    private readonly Lock _gate = new();
+    private readonly string[] _connectionStrings = [.. original.ConnectionStrings];
+    private readonly string _keyPrefix = original.KeyPrefix;
+
+    // A single change can raise multiple notifications, and so can later changes to unrelated settings.
+    private string? _lastWarning;
+
+    /// <summary>Handles a reload. This method doesn't throw, because it runs on the thread that reloads the application's configuration.</summary>
+    public void Reload()
+    {
+        lock (_gate)
+        {
+            try
+            {
+                var changedSettings = Apply_NeedsGate(readOptions());
+                WarnOnce_NeedsGate(changedSettings, logger.RestartRequired);
+            }
+            catch (Exception error)
+            {
+                // The application's own callback might have included a secret in its exception.
+                var reason = error is OptionsValidationException ? error.Message : $"Reading the options threw {error.GetType().Name}.";
+                WarnOnce_NeedsGate(reason, logger.ReloadedSettingsInvalid);
+            }
+        }
+    }
+
+    /// <returns>The names of the changed settings that require a restart, or null if there are none.</returns>
+    private string? Apply_NeedsGate(IRedisOptions reloaded)
+    {
+        var reloadedServers = reloaded.ConnectionStrings.Select(ConnectionString.Read).ToList();
+        var isConnectionChanged = reloadedServers.Count != _connectionStrings.Length;
+        foreach (var connectionString in _connectionStrings)
+        {
+            // The password for one server must never be sent to another.
+            var server = ConnectionString.Read(connectionString);
+            var reloadedServer = reloadedServers.Find(candidate => HaveSameAddress(candidate, server));
+            if (reloadedServer is not null && logins.Update(connectionString, reloadedServer))
+                LogReloadedCredentials(server);
+
+            isConnectionChanged |= reloadedServer is null || FormatOtherOptions(reloadedServer) != FormatOtherOptions(server);
+        }
+
+        return (isConnectionChanged, isPrefixChanged: reloaded.KeyPrefix != _keyPrefix) switch
+        {
+            (true, true) => "the Redis connection string and KeyPrefix",
+            (true, false) => "the Redis connection string",
+            (false, true) => "KeyPrefix",
+            (false, false) => null,
+        };
+    }
+
+    private void WarnOnce_NeedsGate(string? warning, Action<string> log)
+    {
+        if (warning is not null && warning != _lastWarning)
+            log(warning);
+        _lastWarning = warning;
+    }
+
+    private void LogReloadedCredentials(ConfigurationOptions server)
+    {
+        var endPoints = string.Join(", ", server.EndPoints.Select(EndPointText.Of));
+        logger.CredentialsReloaded(endPoints);
+    }
+
+    private static bool HaveSameAddress(ConfigurationOptions first, ConfigurationOptions second) =>
+        first.EndPoints.ToHashSet().SetEquals(second.EndPoints) && first.ServiceName == second.ServiceName && first.Ssl == second.Ssl;
+
+    private static string FormatOtherOptions(ConfigurationOptions options)
+    {
+        var copy = options.Clone();
+        copy.EndPoints.Clear();
+        copy.User = null;
+        copy.Password = null;
+        return copy.ToString();
+    }
+}

@@ -1,0 +1,39 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
+
+namespace RedisLocking.Settings;
+
+/// <summary>A configuration section of an application that was checked and is ready to be bound to the options of the library.</summary>
+/// <param name="Values">The settings, in formats that the binder accepts.</param>
+/// <param name="Warnings">The problems that don't prevent the application from starting.</param>
+internal sealed record OptionsSection(IConfiguration Values, IReadOnlyList<string> Warnings)
+{
+    /// <summary>Checks a section. Only a value that the binder would also reject is an error.</summary>
+    /// <exception cref="OptionsValidationException">A value can't be converted to the type of its option.</exception>
+    public static OptionsSection Read<TOptions>(IConfiguration section, IReadOnlyList<SettingDefinition> definitions, bool isShared)
+    {
+        var reader = new SectionReader();
+        reader.Read(section, definitions, isShared);
+
+        var errors = GetMessages(reader, static kind => kind is SettingProblemKind.InvalidValue);
+        if (errors.Length > 0)
+            throw new OptionsValidationException(Options.DefaultName, typeof(TOptions), errors);
+
+        // The remaining kinds are harmless, or belong to the application.
+        var warnings = GetMessages(reader, static kind => kind is SettingProblemKind.Ignored or SettingProblemKind.MissingUnit or SettingProblemKind.Suspicious);
+        return new OptionsSection(Override(section, reader.NormalizedValues), warnings);
+    }
+
+    private static string[] GetMessages(SectionReader reader, Func<SettingProblemKind, bool> filter) =>
+        [.. reader.Problems.Where(problem => filter(problem.Kind)).Select(problem => problem.Message)];
+
+    // Returns a copy, because the application's configuration must not change.
+    private static IConfiguration Override(IConfiguration section, IReadOnlyDictionary<string, string?> values)
+    {
+        if (values.Count == 0)
+            return section;
+
+        var copy = new ConfigurationBuilder().AddInMemoryCollection(section.AsEnumerable()).AddInMemoryCollection(values).Build();
+        return section is IConfigurationSection { Path: var path } ? copy.GetSection(path) : copy;
+    }
+}

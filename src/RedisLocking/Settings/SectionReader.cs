@@ -1,0 +1,162 @@
+using System.Globalization;
+using Microsoft.Extensions.Configuration;
+using RedisLocking.Core.Text;
+
+namespace RedisLocking.Settings;
+
+/// <summary>
+/// Checks configuration sections before they're bound, and converts values such as <c>30s</c> to a format that the binder accepts. The binder
+/// itself ignores unknown names and values of the wrong shape, and reads a number without a unit as days.
+/// </summary>
+internal sealed class SectionReader
+{
+    // In a shared section, short names such as Host and Port resemble each other by chance.
+    private const int MinDistinctiveNameLength = 5;
+
+    private readonly List<SettingProblem> _problems = [];
+    private readonly Dictionary<string, string?> _normalizedValues = new(StringComparer.OrdinalIgnoreCase);
+
+    public IReadOnlyList<SettingProblem> Problems => _problems;
+
+    /// <summary>Gets the values that must replace the original ones before binding, by full configuration key.</summary>
+    public IReadOnlyDictionary<string, string?> NormalizedValues => _normalizedValues;
+
+    /// <summary>Reads a section, and adds the results to <see cref="Problems"/> and <see cref="NormalizedValues"/>.</summary>
+    /// <param name="section">The section.</param>
+    /// <param name="definitions">The settings that the section can contain.</param>
+    /// <param name="isShared">Whether the section might also contain the settings of other components.</param>
+    public void Read(IConfiguration section, IReadOnlyList<SettingDefinition> definitions, bool isShared = false)
+    {
+        foreach (var setting in section.GetChildren())
+        {
+            var definition = definitions.FirstOrDefault(candidate => candidate.Name.Equals(setting.Key, StringComparison.OrdinalIgnoreCase));
+            if (definition is null)
+                ReportUnknownName(setting, [.. definitions.Select(known => known.Name)], isShared);
+            else if (definition.IsList)
+                ReadList(setting, definition.Children);
+            else if (definition.Children is not null)
+                ReadNestedSection(setting, definition.Children);
+            else if (HasChildren(setting))
+                Report(SettingProblemKind.Ignored, setting, "must be a single value, but it is a section or a list.");
+            else if (setting.Value is { Length: > 0 } value)
+                ReadValue(setting, definition.Type, value);
+        }
+    }
+
+    private void ReportUnknownName(IConfigurationSection setting, string[] names, bool isShared)
+    {
+        var similarName = Spelling.Closest(setting.Key, names);
+        var isMisspelled = similarName is not null && (!isShared || similarName.Length >= MinDistinctiveNameLength);
+        if (isMisspelled)
+        {
+            Report(SettingProblemKind.Ignored, setting, $"is unknown. Do you mean {similarName}?");
+        }
+        else if (FindFullName(setting.Key, names) is { } fullName)
+        {
+            Report(isShared ? SettingProblemKind.Suspicious : SettingProblemKind.Ignored, setting, $"is unknown. Do you mean {fullName}?");
+        }
+        else if (isShared)
+        {
+            Report(SettingProblemKind.ForeignName, setting, "is unknown.");
+        }
+        else
+        {
+            var kind = HasChildren(setting) ? SettingProblemKind.UnknownSection : SettingProblemKind.Ignored;
+            Report(kind, setting, $"is unknown. Allowed are {string.Join(", ", names)}.");
+        }
+    }
+
+    /// <summary>Finds the name that a key abbreviates, such as <c>KeyPrefix</c> for <c>Prefix</c>.</summary>
+    private static string? FindFullName(string key, string[] names) =>
+        key.Length >= MinDistinctiveNameLength ? Array.Find(names, name => name.EndsWith(key, StringComparison.OrdinalIgnoreCase)) : null;
+
+    private void ReadNestedSection(IConfigurationSection section, IReadOnlyList<SettingDefinition> children)
+    {
+        if (section.Value is { Length: > 0 })
+            Report(SettingProblemKind.Suspicious, section, $"is a section, so its value is ignored. Its settings are {ListNames(children)}.");
+        Read(section, children);
+    }
+
+    private void ReadList(IConfigurationSection list, IReadOnlyList<SettingDefinition>? elementSettings)
+    {
+        if (list.Value is { Length: > 0 })
+            Report(SettingProblemKind.Ignored, list, $"must be a list. The name of its first element is {list.Path}:0.");
+        else if (list.Value is null && !HasChildren(list))
+            Report(SettingProblemKind.NullList, list, "is null. Write a list, or remove it.");
+
+        foreach (var element in list.GetChildren())
+        {
+            if (elementSettings is not null && HasChildren(element))
+                Read(element, elementSettings);
+            else if (elementSettings is not null)
+                Report(SettingProblemKind.Ignored, element, $"must have {ListNames(elementSettings)}.");
+            else if (element.Value is { } value)
+                ReadString(element, value);
+            else
+                Report(SettingProblemKind.Ignored, element, "must be a string.");
+        }
+    }
+
+    private void ReadValue(IConfigurationSection setting, Type type, string originalValue)
+    {
+        if (type == typeof(string))
+        {
+            ReadString(setting, originalValue);
+            return;
+        }
+
+        var value = SettingValue.Unquote(originalValue);
+        Normalize(setting, value);
+        if (value.Length == 0)
+            return;
+
+        if (type == typeof(TimeSpan))
+            ReadDuration(setting, value);
+        else if (type == typeof(bool) && !bool.TryParse(value, out _))
+            ReportInvalidValue(setting, "true or false", value);
+        else if (type == typeof(int) && !int.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out _))
+            ReportInvalidValue(setting, "an integer", value);
+        else if (type.IsEnum && !Enum.TryParse(type, value, ignoreCase: true, out _))
+            ReportInvalidValue(setting, $"one of {string.Join(", ", Enum.GetNames(type))}", value);
+    }
+
+    // If an environment file was saved on Windows, each value ends with a carriage return.
+    private void ReadString(IConfigurationSection setting, string value)
+    {
+        if (!string.IsNullOrWhiteSpace(value))
+            Normalize(setting, value.TrimEnd('\r'));
+    }
+
+    private void ReadDuration(IConfigurationSection setting, string value)
+    {
+        var duration = DurationSetting.Parse(value);
+        switch (duration.Format)
+        {
+            case DurationFormat.Invalid:
+                ReportInvalidValue(setting, "a duration such as 30s, 5m or 00:00:30", value);
+                break;
+            case DurationFormat.Unambiguous:
+                Normalize(setting, duration.Value.ToString("c", CultureInfo.InvariantCulture));
+                break;
+            default:
+                var kind = duration.Format == DurationFormat.Days ? SettingProblemKind.MissingUnit : SettingProblemKind.Suspicious;
+                Report(kind, setting, $"is '{value}', which is read as {duration.DescribeAmbiguity()}");
+                break;
+        }
+    }
+
+    private void Normalize(IConfigurationSection setting, string value)
+    {
+        if (value != setting.Value)
+            _normalizedValues[setting.Path] = value;
+    }
+
+    private void ReportInvalidValue(IConfigurationSection setting, string expected, string value) =>
+        Report(SettingProblemKind.InvalidValue, setting, $"must be {expected}; it is {SettingValue.Display(value)}.");
+
+    private void Report(SettingProblemKind kind, IConfigurationSection setting, string description) => _problems.Add(new(kind, setting.Path, description));
+
+    private static bool HasChildren(IConfigurationSection section) => section.GetChildren().Any();
+
+    private static string ListNames(IReadOnlyList<SettingDefinition> definitions) => string.Join(", ", definitions.Select(definition => definition.Name));
+}

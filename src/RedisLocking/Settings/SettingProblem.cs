@@ -1,0 +1,35 @@
+namespace RedisLocking.Settings;
+
+/// <summary>The kinds of problem that <see cref="SectionReader"/> detects. The library and the lock service decide which of them are errors.</summary>
+internal enum SettingProblemKind
+{
+    /// <summary>A value that can't be converted to the type of its setting.</summary>
+    InvalidValue,
+
+    /// <summary>A setting that the binder would ignore, because its name is unknown or its value has the wrong shape.</summary>
+    Ignored,
+
+    /// <summary>A duration without a unit, which is read as days.</summary>
+    MissingUnit,
+
+    /// <summary>A setting that probably doesn't do what was intended, such as the duration <c>0:30</c>.</summary>
+    Suspicious,
+
+    /// <summary>A list that is null.</summary>
+    NullList,
+
+    /// <summary>A nested section whose name doesn't resemble any setting.</summary>
+    UnknownSection,
+
+    /// <summary>An unknown name in a section that other components also use.</summary>
+    ForeignName,
+}
+
+/// <summary>A problem with one setting.</summary>
+/// <param name="Kind">The kind of problem.</param>
+/// <param name="Path">The full configuration key.</param>
+/// <param name="Description">The rest of a message that starts with the key. It never contains a connection string.</param>
+internal sealed record SettingProblem(SettingProblemKind Kind, string Path, string Description)
+{
+    public string Message => $"{Path} {Description}";
+}

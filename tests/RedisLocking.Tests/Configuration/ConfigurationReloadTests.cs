@@ -1,0 +1,120 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RedisLocking.DependencyInjection;
+using RedisLocking.Tests.Connections;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Configuration;
+
+[Tier.System]
+public sealed class ConfigurationReloadTests : IAsyncLifetime
+{
+    private const string Key = "ConnectionStrings:Redis";
+    private const int RestartRequired = 62;
+    private const int ReloadInvalid = 63;
+
+    // The client would otherwise continue as the default user after its login is rejected.
+    private static readonly RedisServerOptions Protected = new() { Password = "of the default user" };
+
+    private RedisServer _server = null!;
+
+    public async ValueTask InitializeAsync() => _server = await RedisServer.StartAsync(Protected);
+
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    [Theory]
+    [InlineData(Key, "AddRedisLocks")]
+    [InlineData(Key, "AddRedisLocking")]
+    [InlineData("RedisLocking:ConnectionString", "section")]
+    public async Task Reconnect_uses_the_reloaded_password_and_the_lease_remains_valid(string key, string registration)
+    {
+        using var password = await RotatingPassword.CreateAsync(_server);
+        await using var host = new ConfiguredHost([$"{key}={GetConnectionString(_server, password)}"], builder => Register(builder, registration));
+        var locks = host.GetProvider();
+        var lease = await locks.Mutex("held").AcquireAsync(TimeSpan.Zero);
+
+        await password.ChangeAsync();
+        host.Reload($"{key}={GetConnectionString(_server, password)}");
+        await _server.CliAsync("CLIENT", "KILL", "USER", RotatingPassword.User);
+
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
+        (await lease.ReleaseAsync()).ShouldBeTrue();
+        host.Log.CountEvent(RestartRequired).ShouldBe(0);
+        host.Log.Count("pass,word").ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Each_server_in_a_quorum_gets_its_own_reloaded_password()
+    {
+        // The provider isn't created, so these names are never resolved.
+        string[] servers = ["a.invalid", "b.invalid", "c.invalid"];
+        await using var host = new ConfiguredHost([.. servers.Select((server, index) => $"RedisLocking:Quorum:{index}={server},password=old")]);
+        var options = host.Options;
+        host.Services.GetRequiredService<SettingsMonitor<RedisLockOptions>>().MonitorReloads("", options);
+
+        host.Reload($"RedisLocking:Quorum:1={servers[2]},password=old", $"RedisLocking:Quorum:2={servers[1]},password=new");
+
+        var logins = options.Quorum.Select(server => options.Credentials.For(server).GetReloadedLogin()).ToList();
+        logins.Select(login => login is not null).ShouldBe([false, true, false]);
+        logins[1]!.Matches(new() { Password = "new" }).ShouldBeTrue();
+        host.Log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Reloaded_address_logs_one_warning_and_its_password_is_not_used()
+    {
+        await using var other = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the other server" });
+        await using var host = new ConfiguredHost([$"{Key}={_server.ConnectionString}", "RedisLocking:OperationDeadline=20s"]);
+        var locks = host.GetProvider();
+
+        host.Reload($"{Key}={other.ConnectionString}");
+        host.Reload("Unrelated=1");
+
+        host.Log.Lines.ShouldHaveSingleItem().ShouldContain("changed the Redis connection string. Restart the application");
+        await locks.LockAsync();
+        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+    }
+
+    [Theory]
+    [InlineData("RedisLocking:KeyPrefix=shop", RestartRequired)]
+    [InlineData($"{Key}=SERVER,defaultDatabase=1", RestartRequired)]
+    [InlineData($"{Key}=", RestartRequired)]
+    [InlineData($"{Key}=redis://user:secret@", ReloadInvalid)]
+    [InlineData("RedisLocking:Ttl=soon", ReloadInvalid)]
+    public async Task Reload_that_cannot_be_applied_logs_a_warning_instead_of_throwing(string setting, int eventId)
+    {
+        await using var host = new ConfiguredHost([$"{Key}={_server.Endpoint}"]);
+        host.GetProvider();
+
+        host.Reload(setting.Replace("SERVER", _server.Endpoint, StringComparison.Ordinal));
+
+        host.Log.CountEvent(eventId).ShouldBe(1);
+        host.Log.Lines.ShouldHaveSingleItem().ShouldNotContain("secret");
+    }
+
+    [Fact]
+    public async Task Reload_with_equivalent_settings_changes_nothing()
+    {
+        await using var host = new ConfiguredHost([$"{Key}={_server.Endpoint},password=same"]);
+        host.GetProvider();
+
+        host.Reload($"{Key}=\"password=same,{_server.Endpoint}\"", "Unrelated=1");
+
+        host.Log.Lines.ShouldBeEmpty();
+        host.Options.Credentials.For(host.Options.ConnectionString!).CanChange.ShouldBeFalse();
+    }
+
+    private static string GetConnectionString(RedisServer server, RotatingPassword password) =>
+        $"{server.Endpoint},user={RotatingPassword.User},password=\"{password.Current}\"";
+
+    private static void Register(HostApplicationBuilder builder, string registration)
+    {
+        if (registration == "AddRedisLocks")
+            builder.AddRedisLocks();
+        else if (registration == "section")
+            builder.Services.AddRedisLocking(builder.Configuration.GetSection("RedisLocking"));
+        else
+            builder.Services.AddRedisLocking();
+        builder.Services.Configure<RedisLockOptions>(options => options.OperationDeadline = Clients.LongDeadline);
+    }
+}

@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Options;
+using RedisLocking.Tests.Connections;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Configuration;
+
+[Tier.System]
+public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFixture<SpellingServerFixture>
+{
+    [Theory]
+    [MemberData(nameof(SettingSpelling.Rows), MemberType = typeof(SettingSpelling))]
+    public async Task Library_reads_the_intended_value_or_reports_the_setting(string name, string value)
+    {
+        var spelling = SettingSpelling.Find(name, value);
+        await using var host = new ConfiguredHost(
+        [
+            $"ConnectionStrings:Redis={redis.Server.ConnectionString}",
+            "RedisLocking:OperationDeadline=20s",
+            $"RedisLocking:{name}={spelling.GetValue(redis.Server)}",
+        ]);
+
+        try
+        {
+            var locks = host.GetProvider();
+            var messages = host.Log.Lines;
+            var actual = typeof(RedisLockOptions).GetProperty(name)?.GetValue(host.Options)?.ToString();
+            if (spelling.Expected == SettingSpelling.Connected)
+            {
+                await locks.LockAsync();
+                actual = SettingSpelling.Connected;
+            }
+
+            spelling.Verify(actual, messages, name);
+        }
+        catch (OptionsValidationException error)
+        {
+            spelling.Verify(actual: null, [error.Message], name);
+        }
+    }
+}
