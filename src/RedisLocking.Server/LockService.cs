@@ -23,6 +23,7 @@ using RedisLocking.Server.Overview;
 using RedisLocking.Server.Problems;
 using RedisLocking.Server.Reserve;
 using RedisLocking.Server.Sequences;
+using RedisLocking.Server.Settings;
 using RedisLocking.Server.Shutdown;
 using RedisLocking.Server.Status;
 using RedisLocking.Server.Stores;
@@ -51,7 +52,7 @@ internal static class LockService
             kestrel.Limits.MaxRequestBufferSize = LimitServices.MaxBufferSize;
         });
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = LimitServices.MaxBufferSize);
-        var unknown = OwnSettings.Check(builder.Configuration);
+        var (unknownNames, warnings) = OwnSettings.Check(builder.Configuration);
         builder.AddStore();
         AddServices(builder.Services);
         var metricsPort = AddTelemetry(builder);
@@ -62,7 +63,7 @@ internal static class LockService
         if (metricsPort is { } port)
             app.UseMetrics(port);
         UsePipeline(app);
-        SayWhatItIs(app, unknown);
+        LogSettings(app, unknownNames, warnings);
         return app;
     }
 
@@ -194,15 +195,28 @@ internal static class LockService
         app.MapDashboard();
     }
 
-    private static void SayWhatItIs(WebApplication app, IEnumerable<string> unknownSettings)
+    private static void LogSettings(WebApplication app, IEnumerable<string> unknownNames, IEnumerable<string> warnings)
     {
-        foreach (var name in unknownSettings)
+        foreach (var name in unknownNames)
             app.Logger.UnknownSetting(name);
+        foreach (var warning in warnings)
+            app.Logger.SuspiciousSetting(warning);
         foreach (var doubt in app.Services.GetRequiredService<ApiKeyRing>().Doubts)
             app.Logger.ApiKeysDoubtful(doubt);
         if (!app.Services.GetRequiredService<StoreKind>().IsRedis)
-            app.Logger.InMemory();
+            LogInMemory(app);
+        else if (SimilarSettings.GetPrefixWarning(app.Configuration) is { } prefixWarning)
+            app.Logger.SuspiciousSetting(prefixWarning);
         if (app.Services.GetRequiredService<ApiKeyRing>().IsOpen)
             app.Logger.IsOpen();
+    }
+
+    private static void LogInMemory(WebApplication app)
+    {
+        var similarSettings = string.Join(", ", SimilarSettings.FindConnectionStrings(app.Configuration));
+        if (similarSettings.Length == 0)
+            app.Logger.InMemory();
+        else
+            app.Logger.InMemoryDespiteSimilarSettings(similarSettings);
     }
 }

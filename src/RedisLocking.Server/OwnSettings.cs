@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Options;
+using RedisLocking.Configuration;
 using RedisLocking.Optimistic;
+using RedisLocking.Optimistic.Configuration;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Configuration;
 using RedisLocking.Server.Reserve;
@@ -15,19 +17,25 @@ internal static class OwnSettings
     private static readonly (string Options, string Section)[] Names = [($"{nameof(RedisLockOptions)}.", "Redis:"), ($"{nameof(RedisStoreOptions)}.", "Store:")];
 
     /// <summary>Checks the sections, and converts values to the form that the framework reads.</summary>
-    /// <returns>Unknown names that may belong to another program. They have no effect.</returns>
+    /// <returns>The unknown names that might belong to another program, and the warnings to log.</returns>
     /// <exception cref="OptionsValidationException">There is a mistake.</exception>
-    public static IReadOnlyList<string> Check(ConfigurationManager configuration)
+    public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) Check(ConfigurationManager configuration)
     {
-        var reader = new SettingsReader();
-        reader.Read(configuration.GetSection(ServiceOptions.Section), [.. KnownSetting.Of(typeof(ServiceOptions)), .. AccessOptions.Settings]);
-        reader.Read(configuration.GetSection("Redis"), KnownSetting.Of(typeof(RedisLockOptions)), isShared: true);
-        reader.Read(configuration.GetSection("Store"), [.. KnownSetting.Of(typeof(RedisStoreOptions)), MemoryLimit.Setting], isShared: true);
-        reader.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
-        if (reader.Mistakes.Count > 0)
-            throw Wrong(reader.Mistakes);
-        configuration.AddInMemoryCollection(reader.Rewritten);
-        return reader.Unknown;
+        var service = new SettingsReader();
+        service.Read(configuration.GetSection(ServiceOptions.Section), [.. KnownSetting.Of(typeof(ServiceOptions)), .. AccessOptions.Settings]);
+        service.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
+
+        // The library logs the warnings for these sections when it binds them.
+        var library = new SettingsReader();
+        library.Read(configuration.GetSection("Redis"), RedisLockSection.Definitions, isShared: true);
+        library.Read(configuration.GetSection("Store"), [.. RedisStoreSection.Definitions, MemoryLimit.Setting], isShared: true);
+
+        string[] errors = [.. service.Mistakes, .. library.Mistakes];
+        if (errors.Length > 0)
+            throw Wrong(errors);
+
+        configuration.AddInMemoryCollection([.. service.NormalizedValues, .. library.NormalizedValues]);
+        return ([.. service.UnknownNames, .. library.UnknownNames], [.. service.Warnings]);
     }
 
     /// <summary>Checks the options. The host would do the same, but would log a stack trace.</summary>

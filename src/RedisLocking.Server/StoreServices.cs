@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Options;
 using RedisLocking.Configuration;
+using RedisLocking.Core.Text;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Events;
@@ -22,8 +23,7 @@ internal static class StoreServices
     public static void AddStore(this IHostApplicationBuilder builder)
     {
         var redis = builder.Configuration.GetSection(Section);
-        var connection = Unquoted(redis[nameof(RedisLockOptions.ConnectionString)] is { Length: > 0 } own ? own : builder.Configuration[ConnectionString.ConfigurationKey]);
-        var isRedis = !string.IsNullOrEmpty(connection);
+        var isRedis = GetConnectionString(builder.Configuration) is not null;
         var passwordFile = TextOf(redis[nameof(RedisLockOptions.PasswordFile)]);
         if (passwordFile is not null && !isRedis)
             throw OwnSettings.Wrong([$"{Section}:{nameof(RedisLockOptions.PasswordFile)} is set, but {Section}:{nameof(RedisLockOptions.ConnectionString)} is not. Without it, the locks would be in this process."]);
@@ -35,7 +35,11 @@ internal static class StoreServices
         if (isRedis)
         {
             services.AddRedisLocking(redis);
-            services.PostConfigure<RedisLockOptions>(locks => (locks.ConnectionString, locks.PasswordFile) = (connection, passwordFile));
+            services.PostConfigure<RedisLockOptions>(locks =>
+            {
+                locks.ConnectionString = GetConnectionString(builder.Configuration);
+                locks.PasswordFile = passwordFile;
+            });
             services.AddSingleton(provider => StartConnector.Track(provider, ActivatorUtilities.CreateInstance<StoreConnection>(provider)));
             StartConnector.Add<StoreConnection>(services, key: null);
             services.AddSingleton<RedisMemory>();
@@ -50,7 +54,7 @@ internal static class StoreServices
             {
                 // The password of the locks' server must not be sent to another one.
                 values.PasswordFile = TextOf(values.PasswordFile) ?? (values.ConnectionString is null ? passwordFile : null);
-                values.ConnectionString ??= connection;
+                values.ConnectionString ??= GetConnectionString(builder.Configuration);
             });
             services.AddSingleton<IValidateOptions<RedisStoreOptions>, StorePrefixValidator>();
         }
@@ -76,10 +80,18 @@ internal static class StoreServices
             provider.GetRequiredService<TimeProvider>()));
     }
 
-    /// <summary>An empty variable counts as not set.</summary>
-    private static string? TextOf(string? text) => Unquoted(text) is { } value && !string.IsNullOrWhiteSpace(value) ? value : null;
+    /// <summary>Reads the current connection string, so that reloaded credentials are used. Returns null if it's empty.</summary>
+    private static string? GetConnectionString(IConfiguration configuration)
+    {
+        var value = configuration[$"{Section}:{nameof(RedisLockOptions.ConnectionString)}"];
+        if (string.IsNullOrEmpty(value))
+            value = configuration[ConnectionString.ConfigurationKey];
 
-    /// <summary>Removes the quotes around a value in a file of variables, which Docker passes on.</summary>
-    private static string? Unquoted(string? text) =>
-        text?.Trim() is [var first and ('"' or '\''), .., var last] trimmed && first == last ? trimmed[1..^1] : text;
+        // A value that is only white space must fail validation instead of selecting in-memory locks.
+        var connectionString = string.IsNullOrWhiteSpace(value) ? value : SettingValue.Unquote(value);
+        return string.IsNullOrEmpty(connectionString) ? null : connectionString;
+    }
+
+    /// <summary>An empty variable counts as not set.</summary>
+    private static string? TextOf(string? text) => SettingValue.Unquote(text) is { Length: > 0 } value ? value : null;
 }

@@ -37,7 +37,7 @@ internal static class JsonSyntax
             var line = (int)(mistake.LineNumber ?? 0);
             var at = OffsetOf(text, line, (int)(mistake.BytePositionInLine ?? 0));
             var character = Encoding.UTF8.GetCharCount(text[OffsetOf(text, line, 0)..at]) + 1;
-            var why = reader.CurrentDepth >= MostLevels ? $"there are more than {MostLevels} levels" : Explain(text[at..], text[..at]);
+            var why = reader.CurrentDepth >= MostLevels ? $"there are more than {MostLevels} levels" : Explain(text[at..], text[..at], isForPeople);
             return string.Create(CultureInfo.InvariantCulture, $"no valid JSON at line {line + 1}, character {character}: {why}");
         }
     }
@@ -58,14 +58,15 @@ internal static class JsonSyntax
         return string.Create(CultureInfo.InvariantCulture, $"not UTF-8 at line {line}, character {column}. JSON must be UTF-8, and not Latin-1 or Windows-1252");
     }
 
-    private static string Explain(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> before)
+    private static string Explain(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> before, bool allowsComments)
     {
         if (Rune.DecodeFromUtf8(rest, out var found, out _) != System.Buffers.OperationStatus.Done)
             return "it ends too early";
         return found.Value switch
         {
             '}' or ']' when before.TrimEnd(" \t\r\n"u8).EndsWith(","u8) => "there is a comma before the closing bracket",
-            '/' or '#' => "comments are not allowed",
+            '#' when allowsComments => "a comment must start with // instead of #",
+            '/' or '#' when !allowsComments => "comments are not allowed",
             '\'' or '‘' or '’' or '“' or '”' or '„' => "texts and names need straight double quotes",
             _ when Rune.IsControl(found) => "a text must not contain a line break or another control character",
             _ => $"'{found}' is not expected there",

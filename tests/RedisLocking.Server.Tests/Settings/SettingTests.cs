@@ -19,9 +19,9 @@ public sealed class SettingTests
     }
 
     [Theory]
-    [InlineData("Service:MaxWait=30", "Service:MaxWait must be a duration such as 30s, 5m or 00:00:30; it is '30'.")]
-    [InlineData("Service:MaxWait=PT30S", "Service:MaxWait must be a duration")]
-    [InlineData("Service:MaxWaiting=many", "Service:MaxWaiting must be a whole number; it is 'many'.")]
+    [InlineData("Service:MaxWait=30", "Service:MaxWait is '30', which is read as 30 days. If you mean 30 seconds, write 30s.")]
+    [InlineData("Service:MaxWait=PT30S", "Service:MaxWait must be a duration such as 30s, 5m or 00:00:30; it is 'PT30S'.")]
+    [InlineData("Service:MaxWaiting=many", "Service:MaxWaiting must be an integer; it is 'many'.")]
     [InlineData("Service:AllowAnonymous=yes", "Service:AllowAnonymous must be true or false; it is 'yes'.")]
     [InlineData("Service:AllowAnonymous=1", "Service:AllowAnonymous must be true or false")]
     [InlineData("Service:MaxWiat=30s", "Service:MaxWiat is unknown. Do you mean MaxWait?")]
@@ -33,9 +33,9 @@ public sealed class SettingTests
     [InlineData("Service:ApiKeys:0=checkout", "Service:ApiKeys:0 must have Name, Hash, Scopes, Prefixes.")]
     [InlineData("Redis:OperationDeadline=5m", "Redis:OperationDeadline is 00:05:00; it must be between 10 ms and 1 min.")]
     [InlineData("Redis:OperationDeadlin=5s", "Redis:OperationDeadlin is unknown. Do you mean OperationDeadline?")]
-    [InlineData("Redis:Ttl=1", "Redis:Ttl must be a duration")]
+    [InlineData("Redis:Ttl=1", "Redis:Ttl is '1', which is read as 1 day")]
     [InlineData("Store:Partitions=a", "Do you mean Partition?")]
-    [InlineData("Metrics:Port=abc", "Metrics:Port must be a whole number")]
+    [InlineData("Metrics:Port=abc", "Metrics:Port must be an integer")]
     [InlineData("Metrics:Port=70000", "Metrics:Port must be from 1 to 65535")]
     public async Task A_mistake_is_told_with_the_name_of_the_setting_and_the_allowed_form(string setting, string expected)
     {

@@ -1,0 +1,43 @@
+using RedisLocking.Configuration;
+
+namespace RedisLocking.Server.Settings;
+
+/// <summary>Finds settings that look as if they were meant for the service, but that it doesn't read.</summary>
+internal static class SimilarSettings
+{
+    private const string ApplicationPrefix = $"{RedisLockSection.DefaultName}:{nameof(RedisLockOptions.KeyPrefix)}";
+    private const string ServicePrefix = $"Redis:{nameof(RedisLockOptions.KeyPrefix)}";
+
+    private static readonly string[] ServerWords = ["redis", "valkey"];
+    private static readonly string[] AddressWords = ["connection", "url", "uri", "host", "address", "endpoint"];
+
+    /// <summary>Gets the names of the settings that might contain the address of a Redis server, such as <c>REDIS_URL</c>.</summary>
+    public static IEnumerable<string> FindConnectionStrings(IConfiguration configuration) =>
+        configuration.AsEnumerable().Where(setting => setting.Value is not null).Select(setting => setting.Key).Where(IsSimilarToConnectionString)
+            .Order(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Gets a warning if the service has an application's key prefix in its environment but uses the default prefix, or else null.</summary>
+    public static string? GetPrefixWarning(IConfiguration configuration)
+    {
+        var defaultPrefix = new RedisLockOptions().KeyPrefix;
+        var applicationPrefix = configuration[ApplicationPrefix];
+        if (string.IsNullOrEmpty(applicationPrefix) || applicationPrefix == defaultPrefix || configuration[ServicePrefix] is not null)
+            return null;
+
+        return $"{ApplicationPrefix} is '{applicationPrefix}', but the service doesn't read that setting and uses the prefix '{defaultPrefix}'. "
+            + $"To share locks with the application, set {ServicePrefix} to the same value.";
+    }
+
+    private static bool IsSimilarToConnectionString(string key)
+    {
+        // Kubernetes creates NAME_SERVICE_HOST for every service in the namespace.
+        if (key.EndsWith("_SERVICE_HOST", StringComparison.Ordinal))
+            return false;
+
+        var isServerName = ServerWords.Contains(key, StringComparer.OrdinalIgnoreCase);
+        var isAddress = ContainsAny(key, ServerWords) && ContainsAny(key, AddressWords);
+        return isServerName || isAddress || key.StartsWith("ConnectionStrings:", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static bool ContainsAny(string key, string[] words) => words.Any(word => key.Contains(word, StringComparison.OrdinalIgnoreCase));
+}
