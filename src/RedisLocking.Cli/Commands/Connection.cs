@@ -12,6 +12,8 @@ namespace RedisLocking.Cli.Commands;
 internal sealed class Connection
 {
     private const string DefaultRedis = "localhost:6379";
+    private const string ApplicationPrefixVariable = "RedisLocking__KeyPrefix";
+    private const string RedisSetting = "--redis (or REDISLOCK_REDIS, or ConnectionStrings__Redis)";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
 
@@ -62,16 +64,23 @@ internal sealed class Connection
     /// <summary>The store that the options name. It does not connect yet.</summary>
     /// <exception cref="FailedException">Both stores are named, or a value is invalid.</exception>
     /// <exception cref="ArgumentException">A value is out of range.</exception>
-    public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock) => Choose(parsed).Server is { } server
-        ? new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), report.Note, Timeout(parsed), clock)
-        : new RedisBackend(RedisOptions(parsed), clock);
+    public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock)
+    {
+        if (Choose(parsed).Server is { } server)
+            return new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), report.Note, Timeout(parsed), clock);
+
+        var options = RedisOptions(parsed);
+        foreach (var warning in GetWarnings(parsed, options))
+            report.Note(warning);
+        return new RedisBackend(options, clock);
+    }
 
     /// <summary>The options for the Redis that the command line names.</summary>
     /// <exception cref="FailedException">A lock service is named, or a value is invalid.</exception>
     public RedisLockOptions RedisOptions(ParseResult parsed) => Choose(parsed) is (var redis, null)
         ? new RedisLockOptions
         {
-            ConnectionString = redis ?? Variable("ConnectionStrings__Redis") ?? DefaultRedis,
+            ConnectionString = ValidateConnectionString(redis ?? Variable("ConnectionStrings__Redis") ?? DefaultRedis),
             PasswordFile = PasswordPath(parsed),
             KeyPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
             OperationDeadline = Timeout(parsed),
@@ -94,6 +103,32 @@ internal sealed class Connection
         };
     }
 
+    private IEnumerable<string> GetWarnings(ParseResult parsed, RedisLockOptions options)
+    {
+        if (ConnectionString.Parse(options.ConnectionString!).IsMalformed)
+            yield return $"{RedisSetting} {ParsedConnectionString.MalformedPart}";
+        if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX)", options.KeyPrefix) is { } prefixWarning)
+            yield return prefixWarning;
+
+        // .NET applications read environment variables case-insensitively.
+        var applicationPrefix = Variable(ApplicationPrefixVariable) ?? Variable(ApplicationPrefixVariable.ToUpperInvariant());
+        var usesDefaultPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") is null;
+        if (usesDefaultPrefix && applicationPrefix is not null && applicationPrefix != options.KeyPrefix)
+        {
+            yield return $"{ApplicationPrefixVariable} is '{applicationPrefix}', but redislock doesn't read that variable and uses the prefix "
+                + $"'{options.KeyPrefix}'. To share locks with the application, set --prefix or REDISLOCK_PREFIX to the same value.";
+        }
+    }
+
+    private static string ValidateConnectionString(string connectionString)
+    {
+        if (RedisLockOptionsRules.WhyUnusable(connectionString) is { } reason)
+            throw FailedException.Usage($"{RedisSetting} cannot be used: {reason}");
+        if (ConnectionString.Read(connectionString).EndPoints.Count == 0)
+            throw FailedException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
+        return connectionString;
+    }
+
     // The library checks this too, but its message names its own option.
     private string? PasswordPath(ParseResult parsed) => Value(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE") switch
     {
@@ -103,17 +138,21 @@ internal sealed class Connection
         var path => path,
     };
 
-    private TimeSpan Timeout(ParseResult parsed) => Value(parsed, _timeout, "REDISLOCK_TIMEOUT") switch
+    private TimeSpan Timeout(ParseResult parsed)
     {
-        null => DefaultTimeout,
-        var text when TypedDuration.TryParse(text, out var timeout) && timeout >= TimeSpan.FromMilliseconds(10) && timeout <= TimeSpan.FromMinutes(1) => timeout,
-        var text => throw FailedException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; '{text}' is not."),
-    };
+        if (Value(parsed, _timeout, "REDISLOCK_TIMEOUT") is not { } text)
+            return DefaultTimeout;
+
+        var timeout = DurationSetting.Parse(text);
+        var isValid = timeout.IsExplicit && timeout.Value >= TimeSpan.FromMilliseconds(10) && timeout.Value <= TimeSpan.FromMinutes(1);
+        return isValid ? timeout.Value : throw FailedException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.Display(text)} is not.");
+    }
 
     private static Uri Address(string server) =>
         Uri.TryCreate(server, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
             ? address
-            : throw FailedException.Usage($"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; '{server}' is not.");
+            : throw FailedException.Usage(
+                $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.Display(server)} is not.");
 
     private static string? Value(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? Variable(variable);
 

@@ -25,12 +25,20 @@ internal sealed class HoldOptions
     }
 
     /// <summary>The duration that was typed, or the default.</summary>
-    public static TimeSpan Duration(ParseResult parsed, Option<string> option, TimeSpan unset) => parsed.GetValue(option) switch
+    public static TimeSpan Duration(ParseResult parsed, Option<string> option, TimeSpan unset)
     {
-        null => unset,
-        var text when TypedDuration.TryParse(text, out var duration) => duration,
-        var text => throw FailedException.Usage($"{option.Name} takes a number and a unit, such as 250ms, 30s, 5m or 24h; '{text}' is not a duration."),
-    };
+        if (parsed.GetValue(option) is not { } text)
+            return unset;
+
+        var duration = DurationSetting.Parse(text);
+        if (!duration.IsExplicit)
+        {
+            throw FailedException.Usage(
+                $"{option.Name} takes a number and a unit, such as 250ms, 30s, 5m or 24h; {SettingValue.Display(text)} is not a duration.");
+        }
+
+        return duration.Value;
+    }
 
     private static string DefaultOwner()
     {

@@ -1,0 +1,98 @@
+using System.CommandLine;
+using RedisLocking.Cli.Commands;
+using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Commands;
+
+public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFixture<SpellingServerFixture>
+{
+    // The remaining names in the table have no flag, and must be rejected as unknown options.
+    private static readonly Dictionary<string, string> Flags = new(StringComparer.Ordinal)
+    {
+        ["ConnectionString"] = "--redis",
+        ["KeyPrefix"] = "--prefix",
+        ["OperationDeadline"] = "--timeout",
+        ["Ttl"] = "--ttl",
+    };
+
+    [Theory]
+    [MemberData(nameof(SettingSpelling.Rows), MemberType = typeof(SettingSpelling))]
+    public async Task Cli_reads_the_intended_value_or_reports_the_option(string name, string value)
+    {
+        var spelling = SettingSpelling.Find(name, value);
+        var flag = Flags.GetValueOrDefault(name, $"--{name}");
+        var connection = new Connection();
+        var hold = new HoldOptions();
+        var parsed = Parse([.. connection.Options, .. hold.Options], flag, spelling.GetValue(redis.Server));
+        if (parsed.Errors.Count > 0)
+        {
+            Flags.ShouldNotContainKey(name);
+            spelling.Verify(actual: null, [parsed.Errors[0].Message], name.Split(':')[0]);
+            return;
+        }
+
+        try
+        {
+            await using var notes = new StringWriter();
+            await using var backend = connection.Open(parsed, new Report(json: false, TextWriter.Null, notes), TimeProvider.System);
+            var options = connection.RedisOptions(parsed);
+            options.Ttl = hold.Read(parsed).Ttl;
+            var actual = typeof(RedisLockOptions).GetProperty(name)!.GetValue(options)!.ToString();
+            if (spelling.Expected == SettingSpelling.Connected)
+            {
+                await using var locks = new RedisLockProvider(options);
+                await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+                actual = SettingSpelling.Connected;
+            }
+
+            spelling.Verify(actual, notes.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries), flag);
+        }
+        catch (FailedException error)
+        {
+            error.ExitCode.ShouldBe(ExitCodes.Usage);
+            spelling.Verify(actual: null, [error.Message], flag);
+        }
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("locks", false)]
+    public async Task Application_prefix_is_reported_unless_the_cli_has_an_explicit_prefix(string? prefix, bool isReported)
+    {
+        var environment = new Dictionary<string, string?>
+        {
+            ["ConnectionStrings__Redis"] = redis.Server.ConnectionString,
+            ["RedisLocking__KeyPrefix"] = "shop",
+            ["REDISLOCK_PREFIX"] = prefix,
+        };
+        await using var list = Redislock.StartWith(environment, "list");
+
+        var result = await list.EndAsync();
+
+        result.ExitCode.ShouldBe(0, result.Error);
+        result.Error.Contains("RedisLocking__KeyPrefix is 'shop'", StringComparison.Ordinal).ShouldBe(isReported);
+    }
+
+    [Fact]
+    public async Task Connection_string_that_is_passed_to_the_server_option_is_not_shown()
+    {
+        var result = await Redislock.RunAsync(redis.Server, "list", "--server", $"redis://:secret@{redis.Server.Endpoint}");
+
+        result.ExitCode.ShouldBe(ExitCodes.Usage);
+        result.Error.ShouldNotContain("secret");
+    }
+
+    // Parses in this process, because starting the tool for each row would take too long.
+    private ParseResult Parse(Option[] options, string flag, string value)
+    {
+        var command = new Command("run");
+        foreach (var option in options)
+            command.Add(option);
+
+        var arguments = new Dictionary<string, string>(StringComparer.Ordinal) { ["--redis"] = redis.Server.ConnectionString, ["--timeout"] = "20s" };
+        arguments[flag] = value;
+        return command.Parse([.. arguments.SelectMany(argument => (string[])[argument.Key, argument.Value])]);
+    }
+}
