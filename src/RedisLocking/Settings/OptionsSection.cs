@@ -20,7 +20,8 @@ internal sealed record OptionsSection(IConfiguration Values, IReadOnlyList<strin
             throw new OptionsValidationException(Options.DefaultName, typeof(TOptions), errors);
 
         // The remaining kinds are harmless, or belong to the application.
-        var warnings = GetMessages(reader, static kind => kind is SettingProblemKind.Ignored or SettingProblemKind.MissingUnit or SettingProblemKind.Suspicious);
+        var warnings = GetMessages(
+            reader, static kind => kind is SettingProblemKind.Ignored or SettingProblemKind.MissingUnit or SettingProblemKind.Suspicious);
         return new OptionsSection(Override(section, reader.NormalizedValues), warnings);
     }
 

@@ -22,5 +22,6 @@ public sealed class MissingInterpolationTests
     [InlineData("""locks.Mutex("order:{id}".Replace("{id}", tenant));""")]
     public Task Interpolated_strings_hash_tags_and_templates_are_not_reported(string statements) => Verify.FoundAsync(Code(statements));
 
-    private static string Code(string statements) => $"public static class Work {{ public static void Run(ILockProvider locks, string tenant) {{ {statements} }} }}";
+    private static string Code(string statements) =>
+        $"public static class Work {{ public static void Run(ILockProvider locks, string tenant) {{ {statements} }} }}";
 }

@@ -42,7 +42,8 @@ public sealed class EndpointTests
 
     [Fact]
     public Task Without_the_package_the_start_fails_and_names_it() =>
-        new Application(Pipeline: Locked) { Without = "RedisLocking.AspNetCore" }.ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.AspNetCore.");
+        new Application(Pipeline: Locked) { Without = "RedisLocking.AspNetCore" }
+            .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.AspNetCore.");
 
     [Fact]
     public async Task An_application_without_attributes_needs_no_package() =>

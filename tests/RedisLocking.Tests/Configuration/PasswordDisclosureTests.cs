@@ -24,7 +24,10 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
     ];
 
     private static readonly string[] Wrappers =
-        ["@", "@", "\"@\"", "'@'", "\"@", "@\"", "\"\"@\"\"", "\u201C@\u201D", "`@`", "<@>", "\uFEFF@", " @\r\n", "@;", "REDIS_URL=@", "redis-cli -u @", "[\"@\"]"];
+    [
+        "@", "@", "\"@\"", "'@'", "\"@", "@\"", "\"\"@\"\"", "\u201C@\u201D", "`@`", "<@>", "\uFEFF@", " @\r\n",
+        "@;", "REDIS_URL=@", "redis-cli -u @", "[\"@\"]",
+    ];
 
     private static readonly string[] Separators = ["", ",", ",", "@", "/", ":", "=", "#", "?", " ", "\"", "'", "%", ";", "+", "!", "\\", "ü"];
 

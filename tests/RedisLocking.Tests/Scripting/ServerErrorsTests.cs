@@ -97,7 +97,8 @@ public sealed class ServerErrorsTests
     [InlineData("NOPERM this user has no permissions to run the 'echo' command", RefusedLogin.RefusedHandshake)]
     [InlineData("ERR max number of clients reached", "ERR max number of clients reached; check that Redis is running and hasn't reached its maxclients limit")]
     [InlineData("SocketClosed (ReadEndOfStream)", "SocketClosed (ReadEndOfStream); check that Redis is running and hasn't reached its maxclients limit")]
-    [InlineData("UnableToConnect", "UnableToConnect; check that Redis is running, and that the host, port, and ssl option in the connection string are correct")]
+    [InlineData(
+        "UnableToConnect", "UnableToConnect; check that Redis is running, and that the host, port, and ssl option in the connection string are correct")]
     public void A_refused_connection_is_told_without_the_counters_of_the_client(string answer, string told) =>
         ServerErrors.Explain(Failed(ConnectionFailureType.UnableToConnect, $"No connection is active; {answer}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
             .ShouldBe($"there is no connection to Redis ({told})");
