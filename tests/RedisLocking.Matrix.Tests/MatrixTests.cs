@@ -9,8 +9,8 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
 {
     private static readonly Type[] EndpointDimensions =
     [
-        typeof(Hosting), typeof(Routing), typeof(Attachment), typeof(Pipeline), typeof(Binding),
-        typeof(Shape), typeof(Kind), typeof(WhenValueIsMissing), typeof(Accepts), typeof(Entrance),
+        typeof(Hosting), typeof(Routing), typeof(Attachment), typeof(Pipeline), typeof(Binding), typeof(Filtering), typeof(Container),
+        typeof(Shape), typeof(Kind), typeof(WhenValueIsMissing), typeof(Accepts), typeof(ReturnValue), typeof(Entrance),
     ];
 
     [Fact]
@@ -27,6 +27,12 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
 
     [Fact]
     public void Without_contention_an_accepted_request_gets_the_same_answer() => ShouldNotFind(Fault.AnswerChanges);
+
+    [Fact]
+    public void Conventions_and_filter_factories_run_as_often_as_without_the_library() => ShouldNotFind(Fault.CallCountChanges);
+
+    [Fact]
+    public void Setup_adds_only_documented_framework_services_and_keeps_existing_registrations() => ShouldNotFind(Fault.RegistrationChanges);
 
     [Fact]
     public void The_OpenAPI_document_only_gains_entries() => ShouldNotFind(Fault.OpenApiLosesEntry);

@@ -17,7 +17,7 @@ internal static class Frameworks
     public static void Add(IServiceCollection services, Plan plan, Assembly handlers)
     {
         var application = plan.Application;
-        services.AddRouting();
+        services.AddRouting().AddRequestDecompression();
         if (application.HasOpenApi)
             services.AddOpenApi();
         if (application.HasPages || application.UsesMvcRouter || application.Hosting is Hosting.Blazor)
@@ -49,6 +49,7 @@ internal static class Frameworks
         services.AddSingleton(new ApplicationPartManager { ApplicationParts = { new AssemblyPart(handlers), new CompiledRazorAssemblyPart(handlers) } });
         var mvc = application.HasPages ? services.AddRazorPages() : services.AddControllers();
         mvc.AddMvcOptions(options => options.EnableEndpointRouting = !application.UsesMvcRouter);
+        mvc.AddMvcOptions(options => options.Filters.Add(new TenantFilter()));
         mvc.AddJsonOptions(options => Configure(options.JsonSerializerOptions, application.JsonSettings));
         if (application.Binding is Binding.Newtonsoft)
             mvc.AddNewtonsoftJson();

@@ -1,6 +1,7 @@
 using System.Reflection;
 using FastEndpoints;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using RedisLocking.Matrix.Tests.Cells;
 using RedisLocking.Matrix.Tests.Handlers;
@@ -8,7 +9,7 @@ using RedisLocking.Matrix.Tests.Handlers;
 namespace RedisLocking.Matrix.Tests.Applications;
 
 /// <summary>Maps the handlers of an application. Without <paramref name="locks"/>, it makes the same calls but none of RedisLocking.</summary>
-internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
+internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bool locks)
 {
     private const string Conventional = "{controller}/{action}/{itemId?}";
 
@@ -19,6 +20,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
 
     public void Apply(WebApplication app)
     {
+        app.UseRequestDecompression();
         if (_application.Hosting is Hosting.Blazor)
             app.UseAntiforgery();
         if (locks && _application.Pipeline is Pipeline.UseLocking or Pipeline.AddRedisLocksAndUseLocking)
@@ -42,6 +44,12 @@ internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
 
     private void MapEndpoints(IEndpointRouteBuilder parent)
     {
+        // A lock on one minimal API must not affect the other endpoints, whatever their framework.
+        var unrelated = parent.MapPost("/unrelated/{id}", (int id) => id);
+        AddConventionAndFilter(unrelated);
+        if (locks)
+            unrelated.RequireLock("unrelated:{id}");
+
         if (_application.Routing is Routing.NestedGroups || _application.Attachment is Attachment.RequireLockOnGroup)
         {
             var isNested = _application.Routing is Routing.NestedGroups;
@@ -52,6 +60,9 @@ internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
         }
 
         var first = Map(parent, "");
+        if (first is not null)
+            AddConventionAndFilter(first);
+
         if (_application.Routing is Routing.TwoRoutesOfTwoBuilders)
         {
             AttachToBuilder(first, Entrance.FirstRoute);
@@ -96,8 +107,32 @@ internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
             var type = handlers.GetType(endpoint.Name, throwOnError: true)!;
             var handler = (Delegate)type.GetProperty("Handler")!.GetValue(null)!;
             foreach (var prefix in prefixes)
-                AttachToEndpoint(target.MapPost(endpoint.Pattern(prefix), handler).DisableAntiforgery(), type);
+            {
+                var builder = target.MapPost(endpoint.Pattern(prefix), handler).DisableAntiforgery();
+                AddConventionAndFilter(builder);
+                AttachToEndpoint(builder, type);
+            }
         }
+    }
+
+    private void AddConventionAndFilter(IEndpointConventionBuilder builder)
+    {
+        builder.Add(endpoint => calls.Record($"convention of {(endpoint as RouteEndpointBuilder)?.RoutePattern.RawText}"));
+        if (_application.Filtering is Filtering.NoFilter)
+            return;
+
+        builder.AddEndpointFilterFactory((_, next) =>
+        {
+            calls.Record("filter factory");
+            if (_application.Filtering is Filtering.EmptyFactory)
+                return next;
+
+            return invocation =>
+            {
+                Probe.RecordFilterCall(invocation.HttpContext);
+                return next(invocation);
+            };
+        });
     }
 
     private static void ConfigureFastEndpoints(Config config)

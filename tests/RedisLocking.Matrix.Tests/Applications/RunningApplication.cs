@@ -1,5 +1,7 @@
+using System.Collections;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Autofac.Extensions.DependencyInjection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,14 +12,15 @@ using RedisLocking.Matrix.Tests.Handlers;
 namespace RedisLocking.Matrix.Tests.Applications;
 
 /// <summary>What a client got, and the values with which a handler ran.</summary>
-internal sealed partial record Answer(int Status, string? ContentType, string Body, object?[] Runs)
+internal sealed partial record Answer(int Status, string? ContentType, string Body, object?[] Runs, int FilterCalls)
 {
     public bool IsAccepted => Status is >= 200 and < 400;
 
     public bool Matches(Answer other) =>
-        (Status, ContentType, WithoutTrace(Body)) == (other.Status, other.ContentType, WithoutTrace(other.Body)) && Runs.SequenceEqual(other.Runs);
+        (Status, ContentType, WithoutTrace(Body), FilterCalls) == (other.Status, other.ContentType, WithoutTrace(other.Body), other.FilterCalls)
+        && StructuralComparisons.StructuralEqualityComparer.Equals(Runs, other.Runs);
 
-    public override string ToString() => $"{Status} [{ContentType}] {Body}";
+    public override string ToString() => $"{Status} [{ContentType}] {Body} ({FilterCalls} filter calls)";
 
     private static string WithoutTrace(string body) => Trace().Replace(body, "");
 
@@ -40,13 +43,23 @@ internal sealed class RunningApplication : IAsyncDisposable
         builder.Logging.AddProvider(Log);
         builder.Services.AddSingleton(_probe);
         Frameworks.Add(builder.Services, plan, handlers);
+        if (plan.Application.Container is Container.Autofac)
+            builder.Host.UseServiceProviderFactory(new AutofacServiceProviderFactory());
+
+        List<ServiceDescriptor> registeredBefore = [.. builder.Services];
         if (locks && plan.Application.IsRecommended)
             builder.AddRedisLocks().Services.AddInMemoryLocking();
         else if (locks)
             builder.Services.AddInMemoryLocking().AddEndpointLocking();
+        RegistrationChanges = [.. Registrations.FindChanges(registeredBefore, builder.Services)];
+
         _app = builder.Build();
-        _mapping = new(plan, handlers, locks);
+        _mapping = new(plan, handlers, Calls, locks);
     }
+
+    public IReadOnlyList<string> RegistrationChanges { get; }
+
+    public CallCounts Calls { get; } = new();
 
     public StartLog Log { get; } = new();
 
@@ -66,12 +79,13 @@ internal sealed class RunningApplication : IAsyncDisposable
         try
         {
             using var response = await _client!.SendAsync(message);
-            return new((int)response.StatusCode, response.Content.Headers.ContentType?.ToString(), await response.Content.ReadAsStringAsync(), _probe.Take());
+            var body = await response.Content.ReadAsStringAsync();
+            return new((int)response.StatusCode, response.Content.Headers.ContentType?.ToString(), body, _probe.Take(), _probe.TakeFilterCalls());
         }
         catch (Exception failure)
         {
             // The test server passes on the exception for which a real server answers 500.
-            return new(500, null, $"{failure.GetType().Name}: {failure.Message}", _probe.Take());
+            return new(500, null, $"{failure.GetType().Name}: {failure.Message}", _probe.Take(), _probe.TakeFilterCalls());
         }
     }
 

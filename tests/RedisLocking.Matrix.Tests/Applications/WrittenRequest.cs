@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
@@ -45,7 +46,11 @@ internal sealed partial class WrittenRequest
         if (type is not null)
         {
             var bytes = (_cell.Carrier is Carrier.Utf16Json ? Encoding.Unicode : Encoding.UTF8).GetBytes(text);
+            if (_cell.Carrier.IsCompressed())
+                bytes = Compress(bytes);
             message.Content = new ByteArrayContent(bytes) { Headers = { ContentType = MediaTypeHeaderValue.Parse(type), ContentLength = bytes.Length } };
+            if (_cell.Carrier.IsCompressed())
+                message.Content.Headers.ContentEncoding.Add("gzip");
         }
 
         return message;
@@ -92,7 +97,7 @@ internal sealed partial class WrittenRequest
             Carrier.JsonWithTrailingComma => $"{{{property},}}",
             Carrier.JsonWithComment => $"{{/* a comment */{property}}}",
             Carrier.JsonWithByteOrderMark => $"\uFEFF{{{property}}}",
-            Carrier.LargeJson => $$"""{{{property}},"note":"{{new string('x', 70_000)}}"}""",
+            Carrier.LargeJson or Carrier.CompressedLargeJson => $$"""{{{property}},"note":"{{new string('x', 70_000)}}"}""",
             _ => $"{{{property}}}",
         };
     }
@@ -107,7 +112,20 @@ internal sealed partial class WrittenRequest
         _ => (null, ""),
     };
 
-    private string Token(string value) => _cell.Endpoint.Kind is not Kind.Text && JsonNumber().IsMatch(value) ? value : JsonSerializer.Serialize(value);
+    private string Token(string value)
+    {
+        var isNumber = _cell.Endpoint.Kind is not Kind.Text && JsonNumber().IsMatch(value);
+        var token = isNumber ? value : JsonSerializer.Serialize(value);
+        return _cell.Endpoint.Kind is Kind.NumberList ? $"[{token},9]" : token;
+    }
+
+    private static byte[] Compress(byte[] bytes)
+    {
+        using var compressed = new MemoryStream();
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest))
+            gzip.Write(bytes);
+        return compressed.ToArray();
+    }
 
     private static string Escaped(string text) => string.Concat(text.Select(character => $"\\u{(int)character:x4}"));
 

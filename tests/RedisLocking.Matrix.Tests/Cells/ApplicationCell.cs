@@ -52,8 +52,21 @@ internal enum Binding
     OwnBinder,
 }
 
+/// <summary>What the application adds to the endpoints of its first builder.</summary>
+internal enum Filtering
+{
+    NoFilter,
+
+    /// <summary>A filter factory that creates no filter, as <c>AddValidation</c> does for a handler that has nothing to validate.</summary>
+    EmptyFactory,
+    EndpointFilter,
+}
+
+internal enum Container { BuiltIn, Autofac }
+
 /// <summary>The coordinates that all endpoints of one application share.</summary>
-internal sealed record ApplicationCell(Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding)
+internal sealed record ApplicationCell(
+    Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding, Filtering Filtering, Container Container)
 {
     public bool UsesMvcRouter => Hosting is Hosting.UseMvcAttributeRoutes or Hosting.UseMvcConventionalRoutes or Hosting.UseMvcPages;
 
@@ -64,6 +77,8 @@ internal sealed record ApplicationCell(Hosting Hosting, Routing Routing, Attachm
     public bool HasConventionalRoutes => Hosting is Hosting.ConventionalRoutes or Hosting.UseMvcConventionalRoutes;
 
     public bool IsMvc => Hosting is not (Hosting.MinimalApi or Hosting.Blazor or Hosting.FastEndpoints);
+
+    public bool HasControllers => IsMvc && !HasPages;
 
     public bool HasOpenApi => Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.FastEndpoints;
 
@@ -93,5 +108,5 @@ internal sealed record ApplicationCell(Hosting Hosting, Routing Routing, Attachm
         _ => "",
     };
 
-    public override string ToString() => $"{Hosting}, {Routing}, {Attachment}, {Pipeline}, {Binding}";
+    public override string ToString() => $"{Hosting}, {Routing}, {Attachment}, {Pipeline}, {Binding}, {Filtering}, {Container}";
 }

@@ -17,13 +17,27 @@ internal enum Shape
     JsonBody,
 }
 
-internal enum Kind { Text, Number, OptionalNumber, Fraction, Guid, Enumeration, Date }
+internal enum Kind { Text, Number, OptionalNumber, Fraction, Guid, Enumeration, Date, NumberList }
+
+/// <summary>What the handler returns.</summary>
+internal enum ReturnValue
+{
+    PlainText,
+
+    /// <summary>A sequence that reads <c>AsyncLocal</c> values while it's serialized. The handler and an action filter set them.</summary>
+    LazySequence,
+
+    /// <summary>A type with a polymorphic base. Its JSON has a discriminator only if it's serialized as <c>object</c>.</summary>
+    DerivedType,
+    NullText,
+}
 
 /// <summary>By default, an endpoint of FastEndpoints accepts only JSON. With <c>ClearDefaultAccepts</c> it takes any request, also one with JSON.</summary>
 internal enum Accepts { DefaultContentTypes, AnyContentType }
 
 /// <summary>One handler of an application. Its name is the name of its class and a segment of its routes.</summary>
-internal sealed record EndpointCell(ApplicationCell Application, string Name, Shape Shape, Kind Kind, WhenValueIsMissing WhenMissing, Accepts Accepts)
+internal sealed record EndpointCell(
+    ApplicationCell Application, string Name, Shape Shape, Kind Kind, WhenValueIsMissing WhenMissing, Accepts Accepts, ReturnValue Returns)
 {
     public const string HeaderName = "X-Item-Id";
 
@@ -77,5 +91,5 @@ internal sealed record EndpointCell(ApplicationCell Application, string Name, Sh
         Application.HasConventionalRoutes ? $"{Application.Prefix(entrance)}/{Name}/Run" : Pattern(Application.Prefix(entrance));
 
     public override string ToString() =>
-        $"{Application}; {Shape}, {Kind}, {Placeholder}, {WhenMissing}{(Accepts is Accepts.AnyContentType ? $", {Accepts}" : "")}";
+        $"{Application}; {Shape}, {Kind}, {Placeholder}, {WhenMissing}, {Returns}{(Accepts is Accepts.AnyContentType ? $", {Accepts}" : "")}";
 }

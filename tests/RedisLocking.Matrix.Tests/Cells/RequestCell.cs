@@ -29,6 +29,10 @@ internal enum Carrier
     TextJson,
     Utf16Json,
     LargeJson,
+    CompressedJson,
+
+    /// <summary>A body that exceeds <c>MaxBodyBytes</c> only after decompression.</summary>
+    CompressedLargeJson,
 }
 
 internal enum Spelling { Documented, Unusual, Rare, Padded, DefaultOfType, Empty, WithBrace, WithControlCharacter, TooLong }
@@ -45,8 +49,8 @@ internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Car
 
     public IEnumerable<Enum> EndpointCoordinates =>
     [
-        Application.Hosting, Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding,
-        Endpoint.Shape, Endpoint.Kind, Endpoint.WhenMissing, Endpoint.Accepts, Entrance,
+        Application.Hosting, Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering,
+        Application.Container, Endpoint.Shape, Endpoint.Kind, Endpoint.WhenMissing, Endpoint.Accepts, Endpoint.Returns, Entrance,
     ];
 
     public IEnumerable<Enum> Coordinates => [.. EndpointCoordinates, Carrier, Spelling];
@@ -66,6 +70,10 @@ internal static class Carriers
     public static bool IsForm(this Carrier carrier) => carrier is >= Carrier.Form and <= Carrier.PrefixedMultipart;
 
     public static bool IsJson(this Carrier carrier) => carrier >= Carrier.Json;
+
+    public static bool IsLarge(this Carrier carrier) => carrier is Carrier.LargeJson or Carrier.CompressedLargeJson;
+
+    public static bool IsCompressed(this Carrier carrier) => carrier is Carrier.CompressedJson or Carrier.CompressedLargeJson;
 
     public static bool IsTwice(this Carrier carrier) => carrier is Carrier.QueryTwice or Carrier.HeaderTwice or Carrier.FormTwice;
 }

@@ -3,9 +3,11 @@ namespace RedisLocking.Matrix.Tests.Cells;
 /// <summary>Says which combinations make sense. A rule states what a framework can express, never what RedisLocking gets right.</summary>
 internal static class Rules
 {
-    public static bool MakesSense(ApplicationCell application) => CanRoute(application) && CanAttach(application) && CanBind(application);
+    public static bool MakesSense(ApplicationCell application) =>
+        CanRoute(application) && CanAttach(application) && CanBind(application) && CanFilter(application);
 
-    public static bool MakesSense(EndpointCell endpoint) => CanDeclare(endpoint) && CanAccept(endpoint) && IsAffectedByBinding(endpoint);
+    public static bool MakesSense(EndpointCell endpoint) =>
+        CanDeclare(endpoint) && CanDeclareList(endpoint) && CanAccept(endpoint) && CanReturn(endpoint) && IsAffectedByBinding(endpoint);
 
     public static bool MakesSense(RequestCell request)
     {
@@ -45,6 +47,19 @@ internal static class Rules
         (_, Binding.Newtonsoft) => application.IsMvc,
         (_, var binding) => binding is not Binding.AllJsonSettings,
     };
+
+    private static bool CanFilter(ApplicationCell application) =>
+        application.Filtering is Filtering.NoFilter
+        || application.Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.AttributeRoutes or Hosting.ConventionalRoutes;
+
+    private static bool CanReturn(EndpointCell endpoint) =>
+        endpoint.Returns is ReturnValue.PlainText || endpoint.Application.Hosting is Hosting.MinimalApi || endpoint.Application.HasControllers;
+
+    // Lists are generated for the frameworks that bind a repeated key to an array parameter.
+    private static bool CanDeclareList(EndpointCell endpoint) =>
+        endpoint.Kind is not Kind.NumberList
+        || (endpoint.Shape is Shape.QueryParameter or Shape.FormField or Shape.JsonBody
+            && endpoint.Application.Hosting is not (Hosting.Blazor or Hosting.FastEndpoints));
 
     private static bool CanDeclare(EndpointCell endpoint) => (endpoint.Application.Hosting, endpoint.Shape) switch
     {
@@ -90,7 +105,7 @@ internal static class Rules
         _ when request.Carrier is Carrier.None => false,
 
         // Only there is it certain that the handler's default is the one that the client has sent.
-        Spelling.DefaultOfType => request.Carrier == request.Endpoint.OwnCarrier,
+        Spelling.DefaultOfType => request.Carrier == request.Endpoint.OwnCarrier || request.Carrier.IsLarge() || request.Carrier is Carrier.Utf16Json,
         Spelling.Empty => request.Carrier is not Carrier.Route,
 
         // A header has only ASCII, and a server trims it.

@@ -15,14 +15,16 @@ internal sealed class Sampler(int seed)
            from attachment in Enum.GetValues<Attachment>()
            from pipeline in Enum.GetValues<Pipeline>()
            from binding in Enum.GetValues<Binding>()
-           let application = new ApplicationCell(hosting, routing, attachment, pipeline, binding)
+           from filtering in Enum.GetValues<Filtering>()
+           from container in Enum.GetValues<Container>()
+           let application = new ApplicationCell(hosting, routing, attachment, pipeline, binding, filtering, container)
            where Rules.MakesSense(application)
            select application,
     ];
 
     private readonly Random _random = new(seed);
 
-    public List<Plan> Plans() => [.. BindingPlans(), .. RoutingPlans()];
+    public List<Plan> Plans() => [.. BindingPlans(), .. RoutingPlans(), .. SideEffectPlans()];
 
     /// <summary>Crosses hosting, binding, shape, missing value and carrier. Each application has a lock on every route.</summary>
     private IEnumerable<Plan> BindingPlans()
@@ -47,6 +49,27 @@ internal sealed class Sampler(int seed)
             yield return new(application, endpoints, [.. endpoints.SelectMany(PlainRequests)]);
         }
     }
+
+    /// <summary>Crosses hosting, filtering and return value. Each application also has a list, and an enumeration in a JSON body.</summary>
+    private IEnumerable<Plan> SideEffectPlans()
+    {
+        var candidates = Applications.Where(one =>
+            one is { IsRecommended: true, Binding: Binding.Default, SharesTemplate: false, ForgetsSecondRoute: false }
+            && (one.Hosting is Hosting.MinimalApi || (one.HasControllers && one.Routing is Routing.TwoRoutesOfTwoBuilders)));
+        foreach (var application in OneOfEach(candidates, one => (one.Hosting, one.Filtering)))
+        {
+            var all = EndpointsOf(application).Where(one => one.RefusesNothing).ToArray();
+            var lists = OneOfEach(all.Where(one => one.Kind is Kind.NumberList), one => one.Shape);
+            var enumerations = OneOfEach(all.Where(one => one is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), one => one.Returns);
+            var endpoints = Named(lists.Union(enumerations));
+            yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => PlainRequests(endpoint).Union(RequestsBoundLate(endpoint)))]);
+        }
+    }
+
+    /// <summary>The requests whose values are known only after model binding.</summary>
+    private static IEnumerable<RequestCell> RequestsBoundLate(EndpointCell endpoint) =>
+        RequestsTo(endpoint, [Carrier.QueryTwice, Carrier.FormTwice, Carrier.LargeJson, Carrier.CompressedLargeJson, Carrier.Utf16Json])
+            .Where(one => one is { Entrance: Entrance.FirstRoute, Rival: Carrier.None, Spelling: Spelling.Unusual or Spelling.DefaultOfType });
 
     /// <summary>Only text has the spellings that a name cannot hold, and only text is changed by a binder.</summary>
     private EndpointCell[] Texts(EndpointCell[] all) => OneOfEach(all.Where(one => one.Kind is Kind.Text), one => one.Shape);
@@ -73,7 +96,8 @@ internal sealed class Sampler(int seed)
            from kind in Enum.GetValues<Kind>()
            from whenMissing in Enum.GetValues<WhenValueIsMissing>()
            from accepts in Enum.GetValues<Accepts>()
-           let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts)
+           from returns in Enum.GetValues<ReturnValue>()
+           let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts, returns)
            where Rules.MakesSense(endpoint)
            select endpoint,
     ];

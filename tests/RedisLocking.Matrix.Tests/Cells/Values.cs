@@ -16,6 +16,7 @@ internal static class Values
         [Kind.Guid] = new("Guid", ":guid", Id, Id.ToUpperInvariant(), Id.Replace("-", ""), Guid.Empty.ToString(), Id.Replace('5', '6')),
         [Kind.Enumeration] = new("DayOfWeek", "", "Tuesday", "2", "tuesday", "0", "5"),
         [Kind.Date] = new("DateOnly", "", "2030-01-02", "2030-1-2", "2 Jan 2030", null, "2030-03-04"),
+        [Kind.NumberList] = new("int[]", "", "7", "07", "+7", "0", "8"),
     };
 
     public static string TypeName(Kind kind) => Rows[kind].TypeName;
@@ -39,8 +40,16 @@ internal static class Values
         _ => null,
     };
 
+    /// <summary>The values that identify the locks of a handler's argument. A list has one for each element, and a missing value has none.</summary>
+    public static string[] InNames(object? argument, RequestCell request)
+    {
+        if (argument is int[] list)
+            return [.. list.Select(element => element.ToString(CultureInfo.InvariantCulture)).Distinct()];
+        return InName(argument, request) is { } value ? [value] : [];
+    }
+
     /// <summary>The value in the name of its lock, or null if it is missing. A type's default is missing unless the client has sent it.</summary>
-    public static string? InName(object? value, RequestCell request) => value switch
+    private static string? InName(object? value, RequestCell request) => value switch
     {
         null or "" => null,
         ValueType when request.Spelling is not Spelling.DefaultOfType && value.Equals(Activator.CreateInstance(value.GetType())) => null,

@@ -27,6 +27,13 @@ internal sealed class HandlerSource(EndpointCell endpoint)
 
     private string Value => HasModel ? "input?.ItemId" : "itemId";
 
+    private string ReturnType => endpoint.Returns switch
+    {
+        ReturnValue.LazySequence => "System.Collections.Generic.IEnumerable<string>",
+        ReturnValue.DerivedType => nameof(DerivedReceipt),
+        _ => "string",
+    };
+
     private string[] Routes => _application.Routing is Routing.TwoRoutesOfOneBuilder ? [endpoint.Pattern(), endpoint.Pattern("/again")] : [endpoint.Pattern()];
 
     private string Parameter => $"{Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
@@ -37,6 +44,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         _ when _application is { IsMvc: true, Binding: Binding.OwnBinder } => "[ModelBinder(typeof(LoweringBinder))]",
         (Shape.Header, _) => $"""[FromHeader(Name = "{EndpointCell.HeaderName}")]""",
         (Shape.FormField or Shape.FormModel, Hosting.MinimalApi or Hosting.ApiControllers) => "[FromForm]",
+        (Shape.QueryParameter, Hosting.MinimalApi or Hosting.ApiControllers) when endpoint.Kind is Kind.NumberList => "[FromQuery]",
         (Shape.Model, Hosting.MinimalApi) => "[AsParameters]",
         (Shape.Model, Hosting.ApiControllers) => "[FromQuery]",
         (Shape.JsonBody, not (Hosting.MinimalApi or Hosting.ApiControllers)) => "[FromBody]",
@@ -67,7 +75,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         {
             public static Delegate Handler => Run;
             {{Locked(Attachment.OnHandler)}}
-            public static string Run(HttpContext http, {{Parameter}}) => Probe.Record(http, {{Value}});
+            public static {{ReturnType}} Run(HttpContext http, {{Parameter}}) => ReturnValues.{{endpoint.Returns}}(Probe.Record(http, {{Value}}));
         }
         """;
 
@@ -76,7 +84,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         public class {{_name}}Controller : ControllerBase
         {
             {{Locked(Attachment.OnHandler)}} {{(_application.HasConventionalRoutes ? "[HttpPost]" : ForEachRoute("HttpPost"))}}
-            public IActionResult Run({{Parameter}}) => Ok(Probe.Record(HttpContext, {{Value}}));
+            public IActionResult Run({{Parameter}}) => Ok(ReturnValues.{{endpoint.Returns}}(Probe.Record(HttpContext, {{Value}})));
         }
         """;
 

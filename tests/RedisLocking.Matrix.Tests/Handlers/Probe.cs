@@ -7,6 +7,7 @@ namespace RedisLocking.Matrix.Tests.Handlers;
 public sealed class Probe
 {
     private readonly List<object?> _values = [];
+    private int _filterCalls;
 
     /// <summary>Records a run, and returns the handler's answer.</summary>
     public static string Record(HttpContext http, object? value)
@@ -14,6 +15,10 @@ public sealed class Probe
         http.RequestServices.GetRequiredService<Probe>()._values.Add(value);
         return $"ran with <{value}>";
     }
+
+    internal static void RecordFilterCall(HttpContext http) => http.RequestServices.GetRequiredService<Probe>()._filterCalls++;
+
+    internal int TakeFilterCalls() => Interlocked.Exchange(ref _filterCalls, 0);
 
     internal object?[] Take()
     {

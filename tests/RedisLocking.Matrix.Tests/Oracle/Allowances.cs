@@ -16,8 +16,10 @@ internal static class Allowances
         ("a missing value under Reject", [400, 415], (request, value) => value is null && request.Endpoint.WhenMissing is WhenValueIsMissing.Reject),
         ("a brace or a control character", [400], (request, _) => OldCallsRefuse(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
         ("a name that is too long", [400], (request, _) => OldCallsRefuse(request, Spelling.TooLong)),
-        ("a body above MaxBodyBytes", [413], (request, _) => request.Carrier is Carrier.LargeJson),
-        ("a value that is sent twice", [400], (request, _) => request.Carrier.IsTwice()),
+        ("a body above MaxBodyBytes", [413],
+            (request, _) => request.Carrier.IsLarge() && (!request.Application.IsRecommended || HidesArguments(request))),
+        ("a value that is sent twice", [400],
+            (request, value) => request.Carrier.IsTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
         ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasOddBody(request)),
         ("a body that cannot be read, where the arguments cannot be seen", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];

@@ -15,7 +15,7 @@ internal sealed class Comparison(Plan plan, Report report)
     public async Task RunAsync()
     {
         var handlers = HandlerCompiler.Compile(plan.Endpoints);
-        await RunAloneAsync(handlers);
+        var callsAlone = await RunAloneAsync(handlers);
 
         await using var locked = new RunningApplication(plan, handlers, locks: true);
         if (!await TryStartAsync(locked))
@@ -23,14 +23,14 @@ internal sealed class Comparison(Plan plan, Report report)
 
         foreach (var (cell, request, alone) in _exchanges)
         {
-            var value = alone.Runs is [var only] ? Values.InName(only, cell) : null;
+            var values = alone.Runs is [var only] ? Values.InNames(only, cell) : [];
             var free = await locked.SendAsync(request);
             report.CountRequest();
             if ((alone.IsAccepted || cell.Endpoint.RefusesNothing) && !free.Matches(alone))
-                JudgeOtherAnswer(cell, value, free, $"{request}\nalone: {alone}\nlocked: {free}");
+                JudgeOtherAnswer(cell, values.FirstOrDefault(), free, $"{request}\nalone: {alone}\nlocked: {free}");
 
             // A name of that length cannot be held without AddRedisLocks.
-            if (value is { Length: < 1000 } || (value is not null && plan.Application.IsRecommended))
+            foreach (var value in values.Where(value => value.Length < 1000 || plan.Application.IsRecommended))
                 await ContendAsync(locked, cell, request, value, free);
         }
 
@@ -39,9 +39,14 @@ internal sealed class Comparison(Plan plan, Report report)
             foreach (var loss in OpenApiLosses.Find(_document, JsonNode.Parse(await locked.GetOpenApiAsync())))
                 report.Fail(Fault.OpenApiLosesEntry, plan.Application, loss);
         }
+
+        foreach (var difference in locked.Calls.FindDifferences(callsAlone))
+            report.Fail(Fault.CallCountChanges, plan.Application, difference);
+        foreach (var change in locked.RegistrationChanges)
+            report.Fail(Fault.RegistrationChanges, plan.Application, change);
     }
 
-    private async Task RunAloneAsync(Assembly handlers)
+    private async Task<CallCounts> RunAloneAsync(Assembly handlers)
     {
         await using var application = new RunningApplication(plan, handlers, locks: false);
         await application.StartAsync();
@@ -52,12 +57,13 @@ internal sealed class Comparison(Plan plan, Report report)
             report.CountCell(cell, hasRun: answer.Runs.Length > 0);
             if (answer.IsAccepted || answer.Runs.Length > 0 || cell.Endpoint.RefusesNothing)
                 _exchanges.Add((cell, request, answer));
-            if (IsPlainest(cell) && (answer.Runs is not [var value] || Values.InName(value, cell) is null))
+            if (IsPlainest(cell) && (answer.Runs is not [var value] || Values.InNames(value, cell) is []))
                 report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nalone: {answer}");
         }
 
         if (plan.Application.HasOpenApi)
             _document = JsonNode.Parse(await application.GetOpenApiAsync());
+        return application.Calls;
     }
 
     private async Task<bool> TryStartAsync(RunningApplication locked)

@@ -14,6 +14,8 @@ internal enum Fault
     StartFails,
     AnswerChanges,
     OpenApiLosesEntry,
+    CallCountChanges,
+    RegistrationChanges,
     ComparisonThrows,
 
     /// <summary>A fault of the matrix: even without RedisLocking, the plainest request does not bring its value to the handler.</summary>
@@ -23,7 +25,8 @@ internal enum Fault
 /// <summary>A broken invariant. <paramref name="Request"/> is null if the whole application breaks it.</summary>
 internal sealed record Failure(Fault Fault, ApplicationCell Application, RequestCell? Request, string Details)
 {
-    private IEnumerable<Enum> Coordinates => Request?.Coordinates ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding];
+    private IEnumerable<Enum> Coordinates =>
+        Request?.Coordinates ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering];
 
     /// <summary>One paragraph for each kind of failure, with the shortest example of each hosting.</summary>
     public static string Describe(IEnumerable<Failure> failures)
