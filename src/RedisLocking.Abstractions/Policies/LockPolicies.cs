@@ -52,7 +52,7 @@ public sealed class LockPolicies
             return Default;
         return _named.TryGetValue(name, out var policy)
             ? policy
-            : throw new ArgumentException($"There is no lock policy '{name}'; {Known()}.", nameof(name));
+            : throw new ArgumentException($"There is no lock policy '{name}'. {FormatRemedy(name)}", nameof(name));
     }
 
     /// <summary>Gets the policy that the attribute names, with the attribute's own values in place of the policy's.</summary>
@@ -76,7 +76,15 @@ public sealed class LockPolicies
         return attribute.OwnMode is null && attribute.OwnPermits is null ? policy : WithKind(policy, attribute);
     }
 
-    private string Known() => _named.Count == 0 ? "none is named" : $"named are {string.Join(", ", _named.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
+    private string FormatRemedy(string name)
+    {
+        var registration = $"builder.Services.Configure<LockPolicies>(policies => policies.Add(\"{name}\", new LockPolicy {{ … }}))";
+        if (_named.Count == 0)
+            return $"Register it with {registration}.";
+
+        var registered = string.Join(", ", _named.Keys.Order(StringComparer.Ordinal).Select(static known => $"'{known}'"));
+        return $"Use one of the registered policies ({registered}), or register it with {registration}.";
+    }
 
     // The mutex comes first, so that an attribute can change the policy's kind of lock without a contradiction in
     // between.
