@@ -83,6 +83,13 @@ public sealed class LockedAttribute : Attribute
         set => OwnWhenValueIsMissing = value;
     }
 
+    /// <summary>
+    /// The placeholders that a valid request might have no value for, without braces and modifiers: <c>OptionalValues = ["cookie:basket"]</c>.
+    /// Such a request runs without the locks that need the value, regardless of <see cref="WhenValueIsMissing"/>, and no warning is logged.
+    /// </summary>
+    /// <value>Default: null, which makes no value optional. Each entry must match a placeholder of <see cref="Templates"/>.</value>
+    public string[]? OptionalValues { get; set; }
+
     /// <summary>Whether a browser that meets a conflict gets the page with its form again. The handler of the page does not run.</summary>
     /// <value>Default: false, which shows an error page. Only for a Razor Page or a Blazor page.</value>
     public bool ShowConflictInForm { get; set; }

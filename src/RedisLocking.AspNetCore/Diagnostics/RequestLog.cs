@@ -65,8 +65,9 @@ internal static partial class RequestLog
     public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
-        "It is unknown what handlers get for these values, so one value may take two locks, as for 7 and 07: {Placeholders}. {Advice}. "
-        + "A constraint of the route gives a type too. If the value is text, add the modifier trim")]
+        "These placeholders match no handler input of a known type: {Placeholders}. Check their spelling, because a misspelled placeholder acquires no "
+        + "lock. If the spelling is correct, equal values such as 7 and 07 acquire different locks. {Advice}. Alternatively, add a route constraint, "
+        + "or add the trim modifier if the value is a string")]
     public static partial void UnknownTypes(this ILogger logger, string placeholders, string advice);
 
     [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not cover its clicks and forms. {LockInHandler}")]
@@ -78,7 +79,8 @@ internal static partial class RequestLog
     public static partial void PageMayBeInteractive(this ILogger logger, string page);
 
     [LoggerMessage(23, LogLevel.Warning,
-        "A request to {Route} had no value for {Placeholder}, ran without a lock, and has succeeded. Check that the placeholder names what the handler reads")]
+        "A request to {Route} had no value for {Placeholder} and succeeded without that lock. Check that the placeholder refers to the value that "
+        + "the handler uses. If valid requests can omit the value, add it to OptionalValues in [Locked]")]
     public static partial void SucceededWithoutValue(this ILogger logger, string route, string placeholder);
 
     [LoggerMessage(24, LogLevel.Warning, "The bodies of these handlers have no such property: {Placeholders}. A placeholder needs the name that JSON has")]

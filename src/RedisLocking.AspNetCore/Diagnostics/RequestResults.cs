@@ -11,7 +11,7 @@ internal static class RequestResults
     /// <summary>Processed without the lock, because the store was down.</summary>
     public const string Proceeded = "proceeded";
 
-    /// <summary>Processed without the lock, because a placeholder had no value.</summary>
+    /// <summary>Processed without at least one of its locks, because a placeholder had no value.</summary>
     public const string NoValue = "no_value";
 
     /// <summary>The client closed the connection while the request waited.</summary>

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
@@ -11,6 +12,8 @@ internal static class EndpointKinds
 {
     public static bool IsHubOrGrpc(this Endpoint endpoint) =>
         endpoint.Metadata.Any(static one => one is HubMetadata || GrpcMethods.IsMetadata(one));
+
+    public static bool IsBlazorPage(this Endpoint endpoint) => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
 
     /// <summary>Adds a filter to the action of a controller or a page. That must happen before its first request, because MVC caches the filters then.</summary>
     public static void AddFilter(this Endpoint endpoint, IFilterMetadata filter, int? scope = null)

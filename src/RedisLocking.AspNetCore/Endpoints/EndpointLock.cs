@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.Policies;
@@ -9,6 +10,8 @@ namespace RedisLocking.AspNetCore.Endpoints;
 internal sealed class EndpointLock(
     LockedAttribute locked, NameReader names, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
 {
+    private readonly ConcurrentDictionary<LockPlaceholder, bool> _reportedPlaceholders = new();
+
     // Created by the first request, because the start must not wait for the application's own Redis client.
     private LockSet? _locks;
 
@@ -22,8 +25,14 @@ internal sealed class EndpointLock(
 
     public bool IsFenced { get; init; }
 
-    /// <summary>For a value that the name needs and the request lacks.</summary>
-    public FirstReport MissingValue { get; } = new();
+    /// <summary>Identifies the endpoint in the warnings that are logged once per endpoint.</summary>
+    public required string DisplayName { get; init; }
+
+    /// <summary>Whether the endpoint is a Blazor page, whose validation result isn't available.</summary>
+    public bool IsBlazorPage { get; init; }
+
+    /// <summary>Returns true the first time that it's called for a placeholder, so that a missing value is logged only once.</summary>
+    public bool TryMarkReported(LockPlaceholder placeholder) => _reportedPlaceholders.TryAdd(placeholder, true);
 
     /// <summary>Whether requests with this HTTP method take the lock.</summary>
     public bool IsTakenBy(string method) => methods.Include(method);

@@ -39,7 +39,8 @@ internal sealed class EndpointLocks
 
             var (policies, policyName) = PoliciesOf(endpoint, locked);
             var (policy, bindings) = (policies.For(locked), new EndpointBindings(endpoint, _services));
-            var names = new NameReader(locked.Templates, bindings, new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue));
+            var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = locked.OptionalValues };
+            var names = new NameReader(locked.Templates, bindings, rules);
             var asksToProceed = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
                 || policies.Get(locked.Policy).WhenValueIsMissing is WhenValueIsMissing.Proceed;
             if (names.Rules.RefusesNothing && !asksToProceed)
@@ -48,8 +49,10 @@ internal sealed class EndpointLocks
             var methods = LockedMethods.Of(endpoint, locked, names);
             if (locked.ShowConflictInForm)
                 RefusedForms.ThrowIfImpossible(endpoint, methods);
-            return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(Route(endpoint), policyName))
+            return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(EndpointNames.GetRoute(endpoint), policyName))
             {
+                DisplayName = EndpointNames.GetMethodsAndRoute(endpoint),
+                IsBlazorPage = endpoint.IsBlazorPage(),
                 IsFenced = endpoint.Metadata.GetMetadata<IFencedWork>() is not null,
             };
         }
@@ -69,9 +72,9 @@ internal sealed class EndpointLocks
             ? $"A value of the JSON body is written {{body:{unknown.Path}}}, and one that only the lock needs {{query:{unknown.Path}}}."
             : $"Use the name that the value has in the {(unknown.Source is "form" ? "form" : "JSON")}.";
         throw new FormatException(
-            $"Its handler takes no value {unknown}, so no request might take the lock. {hint} "
+            $"The placeholder {unknown} does not match any input of the handler, so requests might run without the lock. {hint} "
             + "If the endpoint needs no lock, use DisableLocking. If the handler reads the value itself, "
-            + "set WhenValueIsMissing in [Locked]: Reject refuses a request without it, and Proceed runs such a request without the lock.");
+            + "set WhenValueIsMissing in [Locked]: Reject returns 400 for a request without it, and Proceed runs such a request without the lock.");
     }
 
     private (LockPolicies Policies, string Name) PoliciesOf(Endpoint endpoint, LockedAttribute locked) =>

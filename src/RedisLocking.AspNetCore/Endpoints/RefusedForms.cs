@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -19,7 +18,7 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
         const string option = $"{nameof(LockedAttribute.ShowConflictInForm)} of [Locked]";
         if (endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null)
             return;
-        if (!IsBlazorPage(endpoint))
+        if (!endpoint.IsBlazorPage())
             throw new FormatException($"{option} works only on a Razor Page or a Blazor page. Remove it, and write your own answer in OnRejected.");
         if (methods.Include(HttpMethods.Get))
             throw new FormatException($"{option} shows the page as a GET does, which needs the lock too. Add Methods = [\"POST\"].");
@@ -37,7 +36,7 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
         try
         {
             // Blazor has no filters, and calls the handler of a form for every POST.
-            if (context.GetEndpoint() is { } endpoint && IsBlazorPage(endpoint))
+            if (context.GetEndpoint() is { } endpoint && endpoint.IsBlazorPage())
                 context.Request.Method = HttpMethods.Get;
             await page(context).ConfigureAwait(false);
         }
@@ -59,6 +58,4 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
         context.Result = new PageResult();
         return Task.CompletedTask;
     }
-
-    private static bool IsBlazorPage(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
 }

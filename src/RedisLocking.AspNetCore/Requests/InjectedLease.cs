@@ -36,7 +36,7 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
         if (lease is null && request is not ({ NeedsBinder: true } or { Lock.Names.Rules.RefusesNothing: true }))
             throw NoLease();
 
-        Func<ILockLease?> current = request is not null && request.LeaseOfHandler == lease ? () => request.LeaseOfHandler : () => lease;
+        Func<ILockLease?> current = request is not null && request.LeaseOfHandler == lease ? request.GetInjectedLease : () => lease;
         var hasMode = lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
         return hasMode ? new ReadWrite(current) : new InjectedLease(current);
     }

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.ModelBinding;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Rejections;
@@ -23,11 +24,12 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     private Stack<AbortOnLoss>? _aborts;
     private HeldResponse? _response;
     private long _grantedAt;
+    private bool _isBound;
 
     /// <exception cref="UnusableRequestException">The request names no lock, and no binder could change that.</exception>
     /// <exception cref="LockTemplateValueException">The same, because of one value.</exception>
     public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestLocker locker)
-        : base(endpointLock.Tags.Route, locker.Logger)
+        : base(endpointLock.DisplayName, locker.Logger)
     {
         (_context, _values, _locker, _wait) = (context, values, locker, endpointLock.Policy.Wait);
         (Lock, Policy, IsFenced) = (endpointLock, endpointLock.Policy, endpointLock.IsFenced);
@@ -40,7 +42,16 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     /// <summary>Whether the request is refused unless the binder finds a value.</summary>
     public bool NeedsBinder => Names is null && MayGetLease;
 
+    /// <summary>Whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
+    public bool IsWaitingForBinder => !_isBound && MayGetLease && (Names is null || _values.Unreadable is not null);
+
+    /// <summary>Whether application code, such as a constructor, used the injected lease before model binding could provide the lock name.</summary>
+    public bool WasLeaseUsedTooEarly { get; private set; }
+
     public bool IsRefused { get; private set; }
+
+    /// <summary>The model state of an action or a Razor Page. Null for other endpoints, and before model binding.</summary>
+    public ModelStateDictionary? ModelState { get; private set; }
 
     ILockLease? ILockLeaseFeature.Lease => LeaseOfHandler;
 
@@ -48,9 +59,32 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     /// <summary>Call it between the binder and the handler. Returns null if the handler may run.</summary>
     public static ValueTask<Refusal?> CheckAsync(HttpContext context, BoundArguments arguments) =>
-        Of(context) is { MayGetLease: true } request && (request.Lock.Names.Correct(request._values, arguments) || request.NeedsBinder)
-            ? request.CorrectAsync()
-            : default;
+        Of(context) is { MayGetLease: true } request ? request.CheckAsync(arguments) : default;
+
+    /// <summary>Gets the lease behind an injected <see cref="ILockLease"/>, or null if the request holds no lock.</summary>
+    public ILockLease? GetInjectedLease()
+    {
+        if (LeaseOfHandler is null && IsWaitingForBinder)
+            WasLeaseUsedTooEarly = true;
+        return LeaseOfHandler;
+    }
+
+    /// <summary>Rejects a request that failed before its arguments were checked. Returns null if the values of its locks aren't the cause.</summary>
+    public Refusal? RejectUnbound()
+    {
+        try
+        {
+            if (WasLeaseUsedTooEarly && _values.Unreadable is { } unreadable)
+                return Reject(UnusableRequest.Of(unreadable)!);
+
+            Lock.Names.Name(_values);
+            return null;
+        }
+        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        {
+            return Reject(unusable);
+        }
+    }
 
     /// <summary>Notes the result of an attempt to take locks. Returns null if the request may go on.</summary>
     public Refusal? Note(RequestAttempt attempt)
@@ -90,18 +124,23 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         await _response.LetGoAsync().ConfigureAwait(false);
     }
 
-    private async ValueTask<Refusal?> CorrectAsync()
+    private ValueTask<Refusal?> CheckAsync(BoundArguments arguments)
     {
-        RequestNames names;
+        _isBound = true;
+        ModelState = arguments.ModelState;
         try
         {
-            names = Lock.Names.Name(_values);
+            var hasChanged = Lock.Names.Correct(_context, _values, arguments);
+            return hasChanged || NeedsBinder ? AcquireMissingLocksAsync(Lock.Names.Name(_values)) : default;
         }
         catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
-            return Stop(_locker.Invalid(Lock, unusable));
+            return new(Reject(unusable));
         }
+    }
 
+    private async ValueTask<Refusal?> AcquireMissingLocksAsync(RequestNames names)
+    {
         var guessed = Names ?? new RequestNames(Lock.Names.Rules);
         LockName[] missing = [.. names.Current.Except(guessed.All)];
         names.Succeed(guessed);
@@ -125,6 +164,8 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
             await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
     }
+
+    private Refusal? Reject(UnusableRequest unusable) => Stop(_locker.Invalid(Lock, unusable));
 
     // Without a refusal, the store is down and the policy is to proceed.
     private Refusal? Stop(Refusal? refusal)

@@ -39,9 +39,6 @@ internal sealed class LockingMiddleware(
         var other => other is not null,
     };
 
-    private static bool IsPage(HttpResponse response) =>
-        response.StatusCode == StatusCodes.Status200OK && response.ContentType?.StartsWith("text/html", StringComparison.OrdinalIgnoreCase) is true;
-
     private Task RunWithoutLockAsync(HttpContext context, EndpointLock endpointLock)
     {
         context.Features.Set<ILockLeaseFeature>(new WithoutLease(endpointLock.Locked));
@@ -62,21 +59,37 @@ internal sealed class LockingMiddleware(
             return;
         }
 
-        var refusal = request.Names is { All: [_, ..] guessed }
-            ? request.Note(await locker.AcquireAsync(context, endpointLock, guessed, endpointLock.Policy.Wait).ConfigureAwait(false))
-            : null;
-        if (refusal is not null)
-            await refusal.ExecuteAsync(context, page => RunWithoutLockAsync(page, endpointLock)).ConfigureAwait(false);
-        else if (request.Lease is not null || request.MayGetLease || (endpointLock.Names.Rules.RefusesNothing && request.Names is { All: [] }))
-            await request.RunAsync(request.NeedsBinder ? bound => RunBinderAsync(bound, request) : next).ConfigureAwait(false);
-        else
-            await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
+        Refusal? rejection = null;
+        if (request.Names is { All.Count: > 0 } initialNames)
+        {
+            // Acquire the locks for the raw request values now, so that later middleware and model binding run while they're held.
+            var attempt = await locker.AcquireAsync(context, endpointLock, initialNames.All, endpointLock.Policy.Wait).ConfigureAwait(false);
+            rejection = request.Note(attempt);
+        }
 
-        if (request is { IsRefused: false, Names: { All.Count: 0 } names })
-            ReportWithoutValue(context.Response, endpointLock, names);
+        var hasOrMayAcquireLease = request.Lease is not null || request.MayGetLease;
+        var defersToApplicationValidation = endpointLock.Names.Rules.RefusesNothing && request.Names is { All.Count: 0 };
+        if (rejection is not null)
+        {
+            // If ShowConflictInForm is set, the callback renders the page without the lock to display the conflict in its form.
+            await rejection.ExecuteAsync(context, pageContext => RunWithoutLockAsync(pageContext, endpointLock)).ConfigureAwait(false);
+        }
+        else if (hasOrMayAcquireLease || defersToApplicationValidation)
+        {
+            RequestDelegate pipeline = request.IsWaitingForBinder ? httpContext => RunBinderAsync(httpContext, request) : next;
+            await request.RunAsync(pipeline).ConfigureAwait(false);
+        }
+        else
+        {
+            // Either the request produced no lock name, or the store is unavailable and the policy is WhenUnavailable.Proceed.
+            await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
+        }
+
+        if (request is { IsRefused: false, Names: { HasSkippedTemplate: true } names })
+            ReportSkippedTemplates(context.Response, request, names);
     }
 
-    // A binder that refuses the request calls no filter. The client then gets the reason that we have found.
+    // If the request fails before our filter runs, the response reports why the lock name couldn't be determined.
     private async Task RunBinderAsync(HttpContext context, LockedRequest request)
     {
         var response = context.Response;
@@ -88,20 +101,38 @@ internal sealed class LockingMiddleware(
         {
             response.StatusCode = unbound.StatusCode;
         }
+        catch (Exception) when (request is { WasLeaseUsedTooEarly: true, IsWaitingForBinder: true } && !response.HasStarted)
+        {
+            // The container might have wrapped the exception from the injected lease, so its type is unknown.
+            if (request.RejectUnbound() is not { } earlyRejection)
+                throw;
 
-        if (request.NeedsBinder && response is { HasStarted: false, StatusCode: StatusCodes.Status400BadRequest or StatusCodes.Status415UnsupportedMediaType })
-            await (await LockedRequest.CheckAsync(context, arguments: default).ConfigureAwait(false))!.ExecuteAsync(context).ConfigureAwait(false);
+            await earlyRejection.ExecuteAsync(context).ConfigureAwait(false);
+            return;
+        }
+
+        var hasBindingFailed = response is { HasStarted: false, StatusCode: StatusCodes.Status400BadRequest or StatusCodes.Status415UnsupportedMediaType };
+        var rejection = request.NeedsBinder && hasBindingFailed ? request.RejectUnbound() : null;
+        if (rejection is not null)
+            await rejection.ExecuteAsync(context).ConfigureAwait(false);
     }
 
-    // With a wrong placeholder, no request would ever take the lock.
-    private void ReportWithoutValue(HttpResponse response, EndpointLock endpointLock, RequestNames names)
+    // A misspelled placeholder never has a value. Without this warning, its lock would be skipped silently for every request.
+    private void ReportSkippedTemplates(HttpResponse response, LockedRequest request, RequestNames names)
     {
+        var endpointLock = request.Lock;
         metrics.Count(endpointLock.Tags, RequestResults.NoValue);
+        if (response.StatusCode >= StatusCodes.Status400BadRequest)
+            return;
 
-        // A page shows the failed validation of an empty field with status 200.
-        var isRefused = response.StatusCode >= StatusCodes.Status400BadRequest || (IsPage(response) && !names.IsAnyAbsent);
-        if (!isRefused && endpointLock.MissingValue.TryTake())
-            logger.SucceededWithoutValue(endpointLock.Tags.Route, names.Missing!.Text);
+        // A form with an empty required field is displayed again with status 200.
+        var mayHaveFailedValidation = request.ModelState is { IsValid: false } || endpointLock.IsBlazorPage;
+        foreach (var missing in names.MissingValues)
+        {
+            var isValidationError = missing.IsSentEmpty && mayHaveFailedValidation;
+            if (!isValidationError && endpointLock.TryMarkReported(missing.Placeholder))
+                logger.SucceededWithoutValue(endpointLock.Tags.Route, missing.Placeholder.Text);
+        }
     }
 
     private sealed record WithoutLease(LockedAttribute Locked) : ILockLeaseFeature

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -35,8 +34,8 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         {
             if (alike.Key.HasUnknownType)
                 logger.UnknownTypes(Describe(alike), alike.Key.Advice);
-            else
-                logger.Unchecked(Describe(alike), alike.Key.Advice);
+            else if (alike.Where(static one => !one.Value.IsUnboundHeader).ToList() is [_, ..] changeable)
+                logger.Unchecked(Describe(changeable), alike.Key.Advice);
         }
 
         var ofBodies = templates.Where(static one => one is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } });
@@ -50,7 +49,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     private static string RouteOf(Template template) => ChosenRoutes.TextOf(((RouteEndpoint)template.Endpoint).RoutePattern);
 
     private static string Describe(IEnumerable<(Endpoint Endpoint, bool IsKey, RequestValue Value)> values) =>
-        string.Join(", ", values.Select(static one => $"{one.Value.Placeholder} of {EndpointLocks.Route(one.Endpoint)}").Distinct(StringComparer.Ordinal));
+        string.Join(", ", values.Select(static one => $"{one.Value.Placeholder} of {EndpointNames.GetRoute(one.Endpoint)}").Distinct(StringComparer.Ordinal));
 
     // An action that names no HTTP method serves them all. No model has the hidden field of a key.
     private static bool TakesBody(Template template) => template.Endpoint.Metadata switch
@@ -58,12 +57,15 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         var all when all.GetMetadata<CompiledPageActionDescriptor>() is { } page =>
             page.HandlerMethods.Any(static one => IdempotentEndpoint.Includes(one.HttpMethod)),
         var all when all.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] methods => methods.Any(IdempotentEndpoint.Includes),
-        var all when all.GetMetadata<ControllerActionDescriptor>() is { } action => template.IsKey ? action.Parameters.Count > 0 : template.Reader.IsChecked,
+        var all when all.GetMetadata<ControllerActionDescriptor>() is { } action =>
+            template.IsKey ? action.Parameters.Count > 0 : template.Reader.Values.Any(IsHandlerInput),
         _ => true,
     };
 
+    private static bool IsHandlerInput(RequestValue value) => value.IsChecked && !HttpCaller.Fills(value.Placeholder);
+
     private static string AdviceFor(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null ? "Take the lock in the handler of the Blazor page, or lock a message"
+        endpoint.IsBlazorPage() ? "Take the lock in the handler of the Blazor page, or lock a message"
         : endpoint.IsHubOrGrpc() ? "Take the lock in the method, or lock a message that it sends"
         : endpoint.Metadata.GetMetadata<ShowsArguments>() is null && FastEndpoint.Of(endpoint) is not null ? "Lock a command that the handler sends"
         : FastEndpoint.Of(endpoint) is not null ? "Give the request class a property for the value, or lock a command that the handler sends"
@@ -78,7 +80,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         }
         catch (InvalidOperationException)
         {
-            return []; // UseLocking or UseIdempotency is about to stop the start.
+            return []; // Either the endpoint has no middleware, or UseIdempotency is about to report the error.
         }
     }
 

@@ -22,11 +22,11 @@ internal static class CallerValue
     };
 #pragma warning restore CS8524
 
-    private static string ReadClaim(ClaimsPrincipal user, LockPlaceholder placeholder)
+    private static string? ReadClaim(ClaimsPrincipal user, LockPlaceholder placeholder)
     {
         // JWT handlers rename 'sub' by default.
         var values = Claims(user, placeholder.Path) is { Length: > 0 } found ? found : placeholder.Path is "sub" ? Claims(user, ClaimTypes.NameIdentifier) : [];
-        return values.Length <= 1 ? values.FirstOrDefault("") : throw new LockTemplateValueException(placeholder, "occurs more than once");
+        return values.Length <= 1 ? values.FirstOrDefault() : throw new LockTemplateValueException(placeholder, "occurs more than once");
     }
 
     // A token may have one value under both names.

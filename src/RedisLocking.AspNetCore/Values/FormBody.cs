@@ -17,7 +17,7 @@ internal static class FormBody
     /// <summary>For a form that no placeholder needs. Returns null for an upload, which the handler may stream, and for a form that it will refuse.</summary>
     public static async ValueTask<IFormCollection?> ReadIfHarmlessAsync(HttpContext context)
     {
-        if (context.Request.ContentType!.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase))
+        if (IsMultipart(context.Request))
             return null;
 
         try
@@ -52,9 +52,16 @@ internal static class FormBody
         }
     }
 
+    private static bool IsMultipart(HttpRequest request) => request.ContentType!.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase);
+
     private static async Task ReadAsync(HttpRequest request, CancellationToken cancellationToken)
     {
-        request.EnableBuffering();
+        // ASP.NET Core holds a URL-encoded form in memory, so reading one must not require a writable temporary folder.
+        if (IsMultipart(request))
+            request.EnableBuffering();
+        else
+            request.EnableBuffering(bufferThreshold: int.MaxValue);
+
         var body = request.Body;
         var start = body.Position;
 

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -7,11 +9,54 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Reads the bytes of a JSON body. The handler can read it again.</summary>
 internal static class JsonBody
 {
-    /// <exception cref="UnusableRequestException">The content type is not JSON in UTF-8, or the body is larger than the limit.</exception>
-    public static ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken) =>
-        IsJsonInUtf8(request)
-            ? BodyBytes.ReadAsync(request, maxBytes, cancellationToken)
-            : throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be JSON in UTF-8, with a content type that says so.");
+    /// <exception cref="UnusableRequestException">The content type is not JSON in UTF-8, or the body is too large or can't be read.</exception>
+    public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
+    {
+        if (!IsJsonInUtf8(request))
+            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be JSON in UTF-8, with a content type that says so.");
+        if (request.ContentLength > maxBytes)
+            throw CreateTooLargeException(maxBytes);
+
+        try
+        {
+            return request.Body.CanSeek
+                ? await BodyBytes.ReadAsync(request, maxBytes, cancellationToken).ConfigureAwait(false)
+                : await PeekAsync(request, maxBytes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException failure) when (failure is not BadHttpRequestException)
+        {
+            // Model binding also treats a reset connection as a bad request.
+            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body cannot be read.");
+        }
+    }
+
+    // A chunked or compressed body can exceed the limit while it's read. Nothing is consumed, so that model binding still receives all of it.
+    private static async ValueTask<ReadOnlyMemory<byte>> PeekAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
+    {
+        var reader = PipeReader.Create(request.Body, new StreamPipeReaderOptions(leaveOpen: true));
+        request.Body = reader.AsStream();
+
+        var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        while (!result.IsCompleted && result.Buffer.Length <= maxBytes)
+        {
+            reader.AdvanceTo(consumed: result.Buffer.Start, examined: result.Buffer.End);
+            result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        if (result.Buffer.Length > maxBytes)
+        {
+            reader.AdvanceTo(result.Buffer.Start);
+            throw CreateTooLargeException(maxBytes);
+        }
+
+        var bytes = result.Buffer.ToArray();
+        await reader.CompleteAsync().ConfigureAwait(false);
+        request.Body = new MemoryStream(bytes, writable: false);
+        return bytes;
+    }
+
+    private static UnusableRequestException CreateTooLargeException(int maxBytes) =>
+        new(StatusCodes.Status413PayloadTooLarge, $"The body must not be larger than {maxBytes} bytes.");
 
     private static bool IsJsonInUtf8(HttpRequest request) =>
         MediaTypeHeaderValue.TryParse(request.ContentType, out var type)

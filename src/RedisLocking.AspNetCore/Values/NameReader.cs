@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
 using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
@@ -11,6 +12,7 @@ internal sealed class NameReader
     private readonly (LockTemplate Template, RequestValue[] Values)[] _templates;
     private readonly bool _mayComeFromForm;
     private readonly bool _isBodyChecked;
+    private readonly bool _requiresBody;
 
     /// <exception cref="FormatException">A template is wrong, or has a placeholder that the endpoint's requests cannot fill.</exception>
     public NameReader(IEnumerable<string> templates, EndpointBindings bindings, ValueRules rules)
@@ -20,9 +22,11 @@ internal sealed class NameReader
             .. from template in templates.Select(LockTemplate.Parse)
                select (template, template.Placeholders.Select(placeholder => RequestValue.Of(template, placeholder, bindings)).ToArray()),
         ];
+        rules.ValidateOptionalValues(Values.Select(static value => value.Placeholder));
         Rules = rules;
         _mayComeFromForm = Values.Any(static value => value.MayComeFromForm);
-        _isBodyChecked = Values.All(static value => value.IsChecked || value.Placeholder.Source is not ("form" or "body"));
+        _isBodyChecked = Values.All(static value => value.IsChecked || !value.IsInBody);
+        _requiresBody = rules.WhenMissing is WhenValueIsMissing.Reject && Values.Any(value => value.IsInBody && !rules.IsOptional(value.Placeholder));
         ReadsForm = Values.Any(static value => value.Placeholder.Source is "form");
         ReadsJson = Values.Any(static value => value.Placeholder.Source is "body");
         IsChecked = Values.Any(static value => value.IsChecked);
@@ -43,33 +47,36 @@ internal sealed class NameReader
     /// <exception cref="UnusableRequestException">The body is invalid.</exception>
     /// <exception cref="LockTemplateValueException">A value is invalid.</exception>
     public ValueTask<RequestValues> ReadAsync(HttpContext context, int maxBodyBytes) =>
-        (ReadsForm || ReadsJson) && (Rules.WhenMissing is WhenValueIsMissing.Reject || MayHaveBody(context)) ? ReadWithBodyAsync(context, maxBodyBytes)
+        (ReadsForm || ReadsJson) && (_requiresBody || MayHaveBody(context)) ? ReadWithBodyAsync(context, maxBodyBytes)
         : _mayComeFromForm && FormBody.IsForm(context.Request) ? ReadBesideFormAsync(context)
         : new ValueTask<RequestValues>(Read(context, body: default));
 
     /// <summary>Replaces the values that the handler gets differently. Returns whether there were any.</summary>
-    public bool Correct(RequestValues values, BoundArguments arguments)
+    /// <exception cref="LockTemplateValueException">A claim has multiple values.</exception>
+    public bool Correct(HttpContext context, RequestValues values, BoundArguments arguments)
     {
-        var differs = false;
+        var hasUnreadBody = values.Unreadable is not null && MayHaveBody(context);
+        var hasChanged = false;
         for (var template = 0; template < _templates.Length; template++)
         {
-            var (readers, read) = (_templates[template].Values, values.OfTemplates[template]);
-            for (var index = 0; index < read.Length; index++)
+            var readers = _templates[template].Values;
+            var current = values.OfTemplates[template];
+            for (var index = 0; index < current.Length; index++)
             {
-                var isSent = !string.IsNullOrWhiteSpace(read[index].Text);
-                if (readers[index].ReadBound(arguments, isSent) is { } text && text != read[index].Text)
-                    (read[index], differs) = (new PlaceholderValue(text, isSent ? read[index].Text : text, IsOtherValue: true), true);
+                var mayBeSent = !current[index].IsMissing || (hasUnreadBody && readers[index].IsInBody);
+                var bound = readers[index].ReadBound(context, arguments, mayBeSent);
+                hasChanged |= TryReplace(ref current[index], bound);
             }
         }
 
-        return differs;
+        return hasChanged;
     }
 
     /// <exception cref="UnusableRequestException">A value is missing because the body is invalid.</exception>
     /// <exception cref="LockTemplateValueException">A value is missing or invalid.</exception>
     public RequestNames Name(RequestValues values)
     {
-        if (values.Unreadable is { } failure && Missing(values).Any())
+        if (FindReportableFailure(values) is { } failure && Missing(values).Any())
             ExceptionDispatchInfo.Throw(failure);
 
         var names = new RequestNames(Rules);
@@ -97,22 +104,43 @@ internal sealed class NameReader
         FormBody.IsForm(context.Request)
         || (context.Request.ContentLength != 0 && context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is not false);
 
-    private bool NeedsBinder(RequestValues values) =>
-        (Rules.WhenMissing is WhenValueIsMissing.Reject || values.Unreadable is not null)
-        && Array.Exists(values.OfTemplates, static read => Array.Exists(read, static value => string.IsNullOrWhiteSpace(value.Text)))
-        && Missing(values).All(static value => value.IsChecked);
+    private static bool TryReplace(ref PlaceholderValue value, StringValues bound)
+    {
+        var current = value.Elements is { } elements ? new StringValues(elements) : new StringValues(value.Text);
+        if (bound.Count == 0 || bound == current)
+            return false;
 
+        var former = value.IsMissing ? bound[0] : value.Text;
+        value = new PlaceholderValue(bound[0], former, IsOtherValue: true) { Elements = bound.Count > 1 ? bound.ToArray() : null };
+        return true;
+    }
+
+    // Returns the read failure to report if model binding finds no value either, or null if the value is then treated as missing.
+    private Exception? FindReportableFailure(RequestValues values)
+    {
+        var isAcceptedLargeBody = Rules.AcceptsAny && values.Unreadable is UnusableRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
+        return Rules.RefusesNothing || isAcceptedLargeBody ? null : values.Unreadable;
+    }
+
+    private bool NeedsBinder(RequestValues values)
+    {
+        var rejectsMissingValue = Rules.WhenMissing is WhenValueIsMissing.Reject || FindReportableFailure(values) is not null;
+        var lacksValue = Array.Exists(values.OfTemplates, static read => Array.Exists(read, static value => value.IsMissing));
+        if (!rejectsMissingValue || !lacksValue)
+            return false;
+
+        var missing = Missing(values).ToList();
+        return missing.Count > 0 && missing.TrueForAll(static value => value.IsChecked);
+    }
+
+    // An optional value is included only after a read failure, because the request might contain it.
     private IEnumerable<RequestValue> Missing(RequestValues values) =>
         from pair in Values.Zip(values.OfTemplates.SelectMany(static read => read))
-        where string.IsNullOrWhiteSpace(pair.Second.Text)
+        where pair.Second.IsMissing && (values.Unreadable is not null || !Rules.IsOptional(pair.First.Placeholder))
         select pair.First;
 
     private async ValueTask<RequestValues> ReadWithBodyAsync(HttpContext context, int maxBodyBytes)
     {
-        // A body of unknown length may pass the limit while it is read. The binder then needs the part that was read.
-        if (Rules.RefusesNothing && ReadsJson && context.Request.ContentLength is null)
-            context.Request.EnableBuffering(bufferThreshold: maxBodyBytes + 1);
-
         var body = default(RequestBody);
         try
         {
@@ -121,7 +149,7 @@ internal sealed class NameReader
             if (ReadsJson)
                 body = body with { Json = await JsonBody.ReadAsync(context.Request, maxBodyBytes, context.RequestAborted).ConfigureAwait(false) };
         }
-        catch (UnusableRequestException other) when (_isBodyChecked && (Rules.RefusesNothing || other.StatusCode is StatusCodes.Status415UnsupportedMediaType))
+        catch (UnusableRequestException other) when (_isBodyChecked && (Rules.AcceptsAny || other.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
             return Read(context, body, unreadable: other);
         }
@@ -156,8 +184,7 @@ internal sealed class NameReader
             }
         }
 
-        // If the binder finds no value either, the value is missing, and the application answers that.
-        return new RequestValues(all, Rules.RefusesNothing ? null : unreadable);
+        return new RequestValues(all, unreadable);
     }
 }
 

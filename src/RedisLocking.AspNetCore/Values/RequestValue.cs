@@ -22,6 +22,12 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
     public bool IsNotInModel => ofHandler.Binding == Binding.NotInModel;
 
+    /// <summary>Whether this is a header that only the lock reads, such as a tenant's host name. Model binding can't change such a value.</summary>
+    public bool IsUnboundHeader => placeholder.Source is "header" && !IsChecked && ofHandler.Binding is null;
+
+    /// <summary>Whether the value is part of the form or of the JSON body.</summary>
+    public bool IsInBody => placeholder.Source is "form" or "body";
+
     /// <summary>Whether the handler would prefer a field of a form to the source of the placeholder.</summary>
     public virtual bool MayComeFromForm => false;
 
@@ -44,9 +50,11 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
             PlaceholderSource.Route when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
             PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => In(placeholder.Source),
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
-                new FromCaller(placeholder, CallerValue.ReaderOf(placeholder, bindings.Locking)),
+                new FromCaller(placeholder, CallerValue.ReaderOf(placeholder, bindings.Locking), bindings.IsCheckedAfterMvcFilters),
             PlaceholderSource.Body when path.Split('.').Contains("") => throw Mistake("whose path has an empty step. Write it as {body:user.email}"),
             PlaceholderSource.Body => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
+            null when route?.GetParameter(placeholder.Source) is not null =>
+                throw Mistake($"but placeholders don't have route constraints. Write {{{placeholder.Source}}}"),
             null => throw Mistake(
                 $"whose source '{placeholder.Source}' is unknown; the sources are {PlaceholderSources.FormatNames()}; "
                 + "without a source, the route is searched first, then the query"),
@@ -61,10 +69,11 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
     public abstract PlaceholderValue Read(HttpContext context, RequestBody body);
 
-    /// <summary>The text of the value that the handler gets. Null if it gets none, or if that cannot be seen.</summary>
+    /// <summary>Gets the text of the value that the handler receives, or of each element of a list. Empty if there's none, or if it's unknown.</summary>
+    /// <param name="context">The request.</param>
     /// <param name="arguments">The arguments of the handler.</param>
-    /// <param name="isSent">Whether <see cref="Read"/> has found a value.</param>
-    public virtual string? ReadBound(BoundArguments arguments, bool isSent)
+    /// <param name="mayBeSent">Whether <see cref="Read"/> has found a value, or couldn't read the body that might contain one.</param>
+    public virtual StringValues ReadBound(HttpContext context, BoundArguments arguments, bool mayBeSent)
     {
         var hasParameter = false;
         foreach (var input in ofHandler.Bound)
@@ -72,12 +81,14 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
             // Beside a parameter of the handler that runs, the property of a model is another value.
             if (!input.IsAmong(arguments) || (hasParameter && !input.IsParameter))
                 continue;
-            if (input.TextIn(arguments, isSent) is { } text)
-                return text;
+
+            var texts = input.GetTexts(arguments, mayBeSent);
+            if (texts.Count > 0)
+                return texts;
             hasParameter = input.IsParameter;
         }
 
-        return null;
+        return StringValues.Empty;
     }
 
     private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : ofHandler.Binding?.TextOf(sent) ?? sent.Text;
@@ -118,10 +129,24 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
         }
     }
 
-    private sealed class FromCaller(LockPlaceholder placeholder, Func<HttpContext, string?> read)
+    /// <summary>A claim, a cookie or a computed value. An MVC filter can sign the user in, so the value is read again after such filters.</summary>
+    private sealed class FromCaller(LockPlaceholder placeholder, Func<HttpContext, string?> read, bool hasMvcFilters)
         : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.AsSent })
     {
+        public override bool IsChecked => hasMvcFilters && Placeholder.Source is not "cookie";
+
         public override PlaceholderValue Read(HttpContext context, RequestBody body) => PlaceholderValue.Of(read(context));
+
+        public override StringValues ReadBound(HttpContext context, BoundArguments arguments, bool mayBeSent)
+        {
+            // The application's function might be expensive. After the action filters, call it only if it has returned no value so far.
+            var isAlreadyKnown = arguments.IsAfterFilters && mayBeSent;
+            if (!IsChecked || isAlreadyKnown)
+                return StringValues.Empty;
+
+            var text = read(context);
+            return string.IsNullOrWhiteSpace(text) ? StringValues.Empty : new StringValues(text);
+        }
     }
 
     private sealed class FromBody(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)
@@ -140,7 +165,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
         public override PlaceholderValue Read(HttpContext context, RequestBody body) => default;
 
-        public override string? ReadBound(BoundArguments arguments, bool isSent) => arguments.Owner is { } bound ? _path.Read(bound).Text : null;
+        public override StringValues ReadBound(HttpContext context, BoundArguments arguments, bool mayBeSent) =>
+            new(arguments.Owner is { } bound ? _path.Read(bound).Text : null);
     }
 }
 

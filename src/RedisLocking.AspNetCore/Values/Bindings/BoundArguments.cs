@@ -19,4 +19,7 @@ internal readonly record struct BoundArguments
 
     /// <summary>The keys that MVC has found.</summary>
     public ModelStateDictionary? ModelState { get; init; }
+
+    /// <summary>Whether the arguments were already checked before the application's action filters or page filters ran.</summary>
+    public bool IsAfterFilters { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Primitives;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -16,16 +17,23 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
 
     public bool IsAmong(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
 
-    /// <summary>Returns null if the handler gets no value.</summary>
+    /// <summary>Gets the text of the value, or of each element of a list. The result is empty if the handler receives no value.</summary>
     /// <param name="arguments">The arguments.</param>
-    /// <param name="isSent">Whether the request has a value where the placeholder looks.</param>
-    public string? TextIn(BoundArguments arguments, bool isSent)
+    /// <param name="mayBeSent">False only if the request is known to have no value where the placeholder looks.</param>
+    public StringValues GetTexts(BoundArguments arguments, bool mayBeSent)
     {
+        var value = TryRead(arguments);
+        if (value is ListElements list)
+            return list.Items.Select(GetText).OfType<string>().Distinct(StringComparer.Ordinal).ToArray();
+        if (value is null)
+            return StringValues.Empty;
+
         // A binder leaves a 0 where it has found nothing. Otherwise all requests without a value would share one lock.
-        if (TryRead(arguments) is not { } value || (value.Equals(_default) && !(WasFound(arguments) ?? isSent)))
-            return null;
-        return binding.TextOfBound(value) is var text && string.IsNullOrWhiteSpace(text) ? null : text;
+        var isUnset = value.Equals(_default) && !(WasFound(arguments) ?? mayBeSent);
+        return isUnset ? StringValues.Empty : new StringValues(GetText(value));
     }
+
+    private string? GetText(object value) => binding.TextOfBound(value) is var text && string.IsNullOrWhiteSpace(text) ? null : text;
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value type needs no constructor.")]
     private static object? DefaultOf(Type type) =>

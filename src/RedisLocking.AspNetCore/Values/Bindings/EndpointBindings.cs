@@ -38,6 +38,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
+    /// <summary>Whether MVC filters run after the values are first read, and before they're checked.</summary>
+    public bool IsCheckedAfterMvcFilters => IsMvc && endpoint.Metadata.GetMetadata<ShowsArguments>() is not null;
+
     public LockingOptions Locking => Options<LockingOptions>();
 
     private bool IsFastEndpoint => FastEndpoint.Of(endpoint) is not null;

@@ -33,7 +33,10 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
 
     /// <summary>The input for what is inside of this one.</summary>
     public HandlerInput Then(Type type, Func<object, object?> step) =>
-        this with { Type = type, Read = Read is { } outer ? arguments => outer(arguments) is { } value ? step(value) : null : null };
+        this with { Type = type, Read = Read is { } outer ? arguments => Apply(step, outer(arguments)) : null };
+
+    /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
+    public HandlerInput AllElements(Type elementType) => Then(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
 
     /// <summary>Applies the attributes that rename an input or choose its source.</summary>
     public HandlerInput With(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
@@ -60,16 +63,40 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         : FindPart(source, key) is { } part ? (part, [$"{Name}.{key}", key])
         : null;
 
-    private static object? ElementOf(List<object?> list, string index) =>
-        int.TryParse(index, CultureInfo.InvariantCulture, out var at) ? list.ElementAtOrDefault(at) : list is [var only] ? only : null;
+    private static object? Apply(Func<object, object?> step, object? value) => value switch
+    {
+        null => null,
+        ListElements list => new ListElements([.. list.Items.Select(step).SelectMany(Flatten)]),
+        _ => step(value),
+    };
+
+    private static IEnumerable<object> Flatten(object? value) => value switch
+    {
+        null => [],
+        ListElements list => list.Items,
+        _ => [value],
+    };
 
     private HandlerInput From(string? source, string? name) => this with { Name = name ?? Name, Source = source };
 
-    // A binder gives a single value to a list too.
-    private HandlerInput Element(string index) =>
-        (Type.GetElementType() ?? (Type.GenericTypeArguments is [var only] && Type.IsAssignableTo(typeof(IEnumerable)) ? only : null)) is { } element
-            ? Then(element, list => ElementOf([.. ((IEnumerable)list).Cast<object?>()], index))
-            : this;
+    // A key without an index refers to all elements of a list.
+    private HandlerInput Element(string index)
+    {
+        if (FindElementType() is not { } elementType)
+            return this;
+
+        return int.TryParse(index, CultureInfo.InvariantCulture, out var position)
+            ? Then(elementType, list => ((IEnumerable)list).Cast<object?>().ElementAtOrDefault(position))
+            : AllElements(elementType);
+    }
+
+    private Type? FindElementType() => Type switch
+    {
+        _ when Type == typeof(byte[]) => null, // Model binding reads it as a single Base64 value.
+        { IsArray: true } => Type.GetElementType(),
+        { GenericTypeArguments: [var only] } when Type.IsAssignableTo(typeof(IEnumerable)) => only,
+        _ => null,
+    };
 
     private HandlerInput? FindUnderName(string source, string key)
     {
@@ -101,3 +128,6 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             .FirstOrDefault(static found => found is not null);
     }
 }
+
+/// <summary>The non-null elements of a bound list. Each of them identifies a separate lock.</summary>
+internal sealed record ListElements(IReadOnlyList<object> Items);

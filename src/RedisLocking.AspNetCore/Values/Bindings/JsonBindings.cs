@@ -42,7 +42,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? owner)
     {
         if (names is not [var name, .. var rest])
-            return OfValue(input, owner);
+            return FindElementType(input, owner) is { } elementType ? OfValue(input.AllElements(elementType), property: null) : OfValue(input, owner);
 
         var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(input.Type) ?? input.Type);
         if (owner?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)
@@ -69,6 +69,12 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
 
             return null;
         }
+    }
+
+    private Type? FindElementType(HandlerInput input, JsonPropertyInfo? property)
+    {
+        var mayBeList = property?.CustomConverter is null && input.Type.IsAssignableTo(typeof(IEnumerable));
+        return mayBeList && _json.GetTypeInfo(input.Type) is { Kind: JsonTypeInfoKind.Enumerable } list ? list.ElementType : null;
     }
 
     private HandlerValue OfValue(HandlerInput input, JsonPropertyInfo? property)

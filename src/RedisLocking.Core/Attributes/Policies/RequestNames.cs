@@ -10,8 +10,12 @@ namespace RedisLocking.Core.Attributes.Policies;
 /// </remarks>
 internal sealed class RequestNames(ValueRules rules)
 {
+    // Half of what AllOf accepts, which leaves room for the names of other templates.
+    private const int MaxNamesWithLists = ILockProvider.MaxLocks / 2;
+
     private readonly List<LockName> _all = new(capacity: 1);
     private List<LockName>? _respelled;
+    private List<MissingValue>? _missingValues;
     private int _current;
 
     /// <summary>The names in the order of their templates, and then the former ones. Two may be equal.</summary>
@@ -20,11 +24,14 @@ internal sealed class RequestNames(ValueRules rules)
     /// <summary>The names without the former ones.</summary>
     public IEnumerable<LockName> Current => _all.Take(_current);
 
-    /// <summary>The first placeholder without a value. Its template has added no name.</summary>
-    public LockPlaceholder? Missing { get; private set; }
+    /// <summary>Whether a template added no name because one of its values is missing, even if that value is optional.</summary>
+    public bool HasSkippedTemplate { get; private set; }
 
-    /// <summary>Whether such a value was not even sent empty, as a browser does for each text field of its form.</summary>
-    public bool IsAnyAbsent { get; private set; }
+    /// <summary>The missing values of the templates that were skipped although they lack no optional value.</summary>
+    public IReadOnlyList<MissingValue> MissingValues => (IReadOnlyList<MissingValue>?)_missingValues ?? [];
+
+    /// <summary>The placeholder of the first of <see cref="MissingValues"/>, or null.</summary>
+    public LockPlaceholder? Missing => _missingValues?[0].Placeholder;
 
     /// <summary>Whether an earlier release took another name, or none, in place of this one.</summary>
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
@@ -53,14 +60,56 @@ internal sealed class RequestNames(ValueRules rules)
     /// <exception cref="LockTemplateValueException">A value cannot be part of a name.</exception>
     public void Add(LockTemplate template, PlaceholderValue[] values)
     {
+        if (TrySkip(template, values))
+            return;
+
         var texts = Array.ConvertAll(values, static value => value.Text);
-        if (rules.WhenMissing is WhenValueIsMissing.Proceed && Array.FindIndex(texts, string.IsNullOrWhiteSpace) is >= 0 and var missing)
-            (Missing, IsAnyAbsent) = (Missing ?? template.Placeholders[missing], IsAnyAbsent || texts[missing] is null);
+        if (Array.Exists(values, static value => value.Elements is not null))
+            AddEachElement(template, values, texts);
         else if (Array.TrueForAll(values, static value => value.Text == value.Former))
             Add(rules.Format(template, texts));
         else
             AddBoth(template, values, texts);
     }
+
+    private bool TrySkip(LockTemplate template, PlaceholderValue[] values)
+    {
+        if (!Array.Exists(values, static value => value.IsMissing))
+            return false;
+
+        var missing = template.Placeholders.Zip(values)
+            .Where(static pair => pair.Second.IsMissing)
+            .Select(static pair => new MissingValue(pair.First, IsSentEmpty: pair.Second.Text is not null))
+            .ToList();
+        var lacksOptionalValue = missing.Exists(value => rules.IsOptional(value.Placeholder));
+        if (!lacksOptionalValue && rules.WhenMissing is WhenValueIsMissing.Reject)
+            return false;
+
+        HasSkippedTemplate = true;
+        if (!lacksOptionalValue)
+            (_missingValues ??= []).AddRange(missing);
+        return true;
+    }
+
+    // A template with multiple lists adds a name for each combination of their elements.
+    private void AddEachElement(LockTemplate template, PlaceholderValue[] values, string?[] texts)
+    {
+        List<string?[]> combinations = [texts];
+        for (var index = 0; index < values.Length; index++)
+        {
+            if (values[index].Elements is not { } elements)
+                continue;
+            if (_current + ((long)combinations.Count * elements.Length) > MaxNamesWithLists)
+                throw new LockTemplateValueException(template.Placeholders[index], $"has too many elements: a request can lock at most {MaxNamesWithLists}");
+
+            combinations = [.. combinations.SelectMany(combination => elements.Select(element => Replace(combination, index, element)))];
+        }
+
+        foreach (var combination in combinations)
+            Add(rules.Format(template, combination));
+    }
+
+    private static string?[] Replace(string?[] texts, int index, string? text) => [.. texts[..index], text, .. texts[(index + 1)..]];
 
     private static LockName? TryFormat(LockTemplate template, string?[] texts)
     {
@@ -95,6 +144,16 @@ internal sealed class RequestNames(ValueRules rules)
 /// <param name="IsOtherValue">Whether the two texts may be different values, so that the former cannot stand in for an unusable one.</param>
 internal readonly record struct PlaceholderValue(string? Text, string? Former, bool IsOtherValue = false)
 {
+    /// <summary>The texts of all elements if the value is a list of two or more, otherwise null. <see cref="Text"/> is the first of them.</summary>
+    public string?[]? Elements { get; init; }
+
+    public bool IsMissing => string.IsNullOrWhiteSpace(Text);
+
     /// <summary>A value that has only one spelling.</summary>
     public static PlaceholderValue Of(string? text) => new(text, text);
 }
+
+/// <summary>A placeholder that a request has no value for.</summary>
+/// <param name="Placeholder">The placeholder.</param>
+/// <param name="IsSentEmpty">Whether the request contains the value as an empty string, as a browser sends for an empty field.</param>
+internal readonly record struct MissingValue(LockPlaceholder Placeholder, bool IsSentEmpty);

@@ -8,5 +8,24 @@ internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool 
     /// <summary>Whether a request that names no lock is left to the application's binder and validation.</summary>
     public bool RefusesNothing => AcceptsAny && WhenMissing is WhenValueIsMissing.Proceed;
 
+    /// <summary>See <see cref="LockedAttribute.OptionalValues"/>.</summary>
+    public IReadOnlyList<string>? OptionalValues { get; init; }
+
+    public bool IsOptional(LockPlaceholder placeholder) => OptionalValues?.Contains(GetName(placeholder), StringComparer.Ordinal) is true;
+
+    /// <exception cref="FormatException">An optional value matches none of the placeholders.</exception>
+    public void ValidateOptionalValues(IEnumerable<LockPlaceholder> placeholders)
+    {
+        var unmatched = OptionalValues?.Except(placeholders.Select(GetName), StringComparer.Ordinal).ToList();
+        if (unmatched is [var first, ..])
+        {
+            throw new FormatException(
+                $"{nameof(LockedAttribute.OptionalValues)} of [Locked] contains '{first}', which matches no placeholder. "
+                + "Write the placeholder without braces and modifiers, such as \"cookie:basket\" for {cookie:basket|hash}.");
+        }
+    }
+
     public LockName Format(LockTemplate template, string?[] texts) => AcceptsAny ? template.FormatAnyValue(texts) : template.Format(texts);
+
+    private static string GetName(LockPlaceholder placeholder) => placeholder.Source is null ? placeholder.Path : $"{placeholder.Source}:{placeholder.Path}";
 }
