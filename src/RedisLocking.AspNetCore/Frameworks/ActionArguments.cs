@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
@@ -24,6 +25,8 @@ internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPag
         {
             endpoint.AddFilter(First, FilterScope.First);
             endpoint.AddFilter(Last, FilterScope.Last - 2);
+            endpoint.AddFilter(AmbientStateFilter.Instance, FilterScope.First);
+            AppliedRequestLimitFilter.AddTo(endpoint);
             if (locked.ShowConflictInForm)
                 endpoint.AddFilter(RefusedForms.Filter, FilterScope.Last - 1);
         }
@@ -35,13 +38,18 @@ internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPag
         return endpoint.With(run: null, new ShowsArguments());
     }
 
-    public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
+    // This method isn't async, because an async method discards the AsyncLocal values that later filters and the action set for the result.
+    public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
     {
-        var arguments = new BoundArguments { ByName = context.ActionArguments, Owner = context.Controller, ModelState = context.ModelState };
-        if (await LockedRequest.CheckAsync(context.HttpContext, arguments).ConfigureAwait(false) is { } refusal)
-            context.Result = refusal;
-        else
-            await next().ConfigureAwait(false);
+        var arguments = new BoundArguments
+        {
+            ByName = context.ActionArguments,
+            Owner = context.Controller,
+            ModelState = context.ModelState,
+            IsAfterFilters = this == Last,
+        };
+        var check = LockedRequest.CheckAsync(context.HttpContext, arguments);
+        return check.IsCompletedSuccessfully ? ContinueAsync(check.Result, context, next) : AwaitAndContinueAsync(check, context, next);
     }
 
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
@@ -54,6 +62,7 @@ internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPag
             Owner = context.HandlerInstance,
             PageHandler = context.HandlerMethod,
             ModelState = context.ModelState,
+            IsAfterFilters = this == Last,
         };
         if (await LockedRequest.CheckAsync(context.HttpContext, arguments).ConfigureAwait(false) is not { } refusal)
             await next().ConfigureAwait(false);
@@ -61,5 +70,23 @@ internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPag
             await refusal.ExecuteAsync(context.HttpContext, page: async _ => await next().ConfigureAwait(false)).ConfigureAwait(false);
         else
             context.Result = refusal;
+    }
+
+    private static Task ContinueAsync(Refusal? rejection, ActionExecutingContext context, ActionExecutionDelegate next)
+    {
+        if (rejection is null)
+            return next();
+
+        context.Result = rejection;
+        return Task.CompletedTask;
+    }
+
+    private static async Task AwaitAndContinueAsync(ValueTask<Refusal?> check, ActionExecutingContext context, ActionExecutionDelegate next)
+    {
+        var rejection = await check.ConfigureAwait(false);
+        var action = ContinueAsync(rejection, context, next);
+        var ambientState = ExecutionContext.Capture();
+        await action.ConfigureAwait(false);
+        AmbientStateFilter.Save(context.HttpContext, ambientState);
     }
 }
