@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.AspNetCore.SetUp;
 
 namespace RedisLocking.AspNetCore.DependencyInjection;
 
@@ -15,6 +16,7 @@ internal static class RecommendedEndpoints
     public static void Add(IServiceCollection services)
     {
         services.AddEndpointLocking();
+        services.AddSingleton(new LockedServiceMethods(services));
 
         // These come first, so that the application can change the defaults, and its handler of all exceptions does not make a conflict a 500.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<IdempotencyOptions>>(

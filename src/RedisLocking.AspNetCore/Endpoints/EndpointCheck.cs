@@ -13,35 +13,27 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// </summary>
 internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogger<EndpointCheck> logger) : IDisposable
 {
-    private IDisposable? _changes;
+    private readonly List<IDisposable> _subscriptions = [];
 
-    /// <exception cref="InvalidOperationException">The locks of some endpoints are wrong. The message names each of them.</exception>
-    public void Start(EndpointDataSource endpoints)
-    {
-        ThrowIfWrong(endpoints.Endpoints);
-        Watch(endpoints);
-    }
+    /// <summary>Whether the application calls <c>UseLocking</c>. The endpoints are then checked even if the middleware isn't added automatically.</summary>
+    public bool IsMiddlewareAdded { get; set; }
 
-    /// <summary>Logs the mistakes of endpoints that change later.</summary>
-    public void Watch(EndpointDataSource endpoints)
-    {
-        var changes = ChangeToken.OnChange(endpoints.GetChangeToken, () => Report(endpoints));
-        if (Interlocked.CompareExchange(ref _changes, changes, null) is not null)
-            changes.Dispose(); // UseLocking was called in several branches. One check of the endpoints is enough.
-    }
+    /// <summary>Logs the errors of endpoints that change after startup.</summary>
+    public void Watch(IEnumerable<EndpointDataSource> sources) =>
+        _subscriptions.AddRange(sources.Select(source => ChangeToken.OnChange(source.GetChangeToken, Report, source)));
 
-    /// <inheritdoc cref="Start"/>
+    /// <exception cref="InvalidOperationException">The locks of some endpoints are invalid. The message lists these endpoints.</exception>
     public void ThrowIfWrong(IReadOnlyList<Endpoint> endpoints)
     {
         if (FindMistakes(endpoints) is [_, ..] mistakes)
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
     }
 
-    public void Dispose() => _changes?.Dispose();
+    public void Dispose() => _subscriptions.ForEach(static subscription => subscription.Dispose());
 
-    private void Report(EndpointDataSource endpoints)
+    private void Report(EndpointDataSource source)
     {
-        foreach (var mistake in FindMistakes(endpoints.Endpoints))
+        foreach (var mistake in FindMistakes(source.Endpoints))
             logger.WrongEndpoint(mistake);
     }
 

@@ -9,10 +9,8 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Makes of a mapped endpoint the one that serves its requests. Routing and the checks at the start see the same result.</summary>
-internal sealed class EndpointFinisher(IServiceProvider services, RouteChoices choices)
+internal sealed class EndpointFinisher(ApplicationEndpoints endpoints, RouteChoices choices)
 {
-    private readonly MinimalArguments _minimal = new(services);
-
     public static bool NeedsMiddleware(Endpoint endpoint) =>
         EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null || FencedEndpoints.Includes(endpoint);
 
@@ -25,6 +23,11 @@ internal sealed class EndpointFinisher(IServiceProvider services, RouteChoices c
     public Endpoint ShowArguments(Endpoint endpoint, bool isAsMapped = true) =>
         endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null ? ActionArguments.Show(endpoint)
         : FastEndpoint.Of(endpoint) is { } fast ? FastEndpointArguments.Show(endpoint, fast)
-        : isAsMapped ? _minimal.Show(endpoint)
+        : isAsMapped ? ShowMinimalApiArguments(endpoint)
         : endpoint;
+
+    private Endpoint ShowMinimalApiArguments(Endpoint endpoint) =>
+        endpoints.FindWithFilter(endpoint)?.RequestDelegate is { } filtered
+            ? endpoint.With(MinimalApiFilter.HideErrorStatus(filtered), new ShowsArguments())
+            : endpoint;
 }

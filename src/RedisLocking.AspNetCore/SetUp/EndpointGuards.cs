@@ -17,6 +17,7 @@ internal static class EndpointGuards
 
         services.AddSingleton(static provider => new MissingMiddleware(provider, supplies: false));
         services.AddSingleton(static provider => new RazorPages(provider.GetService<PageLoader>()));
+        services.AddSingleton<ApplicationEndpoints>();
         services.AddSingleton<RouteChoices>();
         services.AddSingleton<EndpointFinisher>();
         services.AddSingleton<IActionDescriptorProvider, ActionsWithoutEndpoints>();

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
@@ -19,23 +18,45 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// error in the log.
 /// </remarks>
 internal sealed class SetUpCheck(
-    IServiceProvider services, MissingMiddleware missing, EndpointFinisher finisher, RouteChoices choices, ILogger<SetUpCheck> logger) : IStartupFilter
+    IServiceProvider services,
+    ApplicationEndpoints application,
+    MissingMiddleware missing,
+    EndpointFinisher finisher,
+    RouteChoices choices,
+    ILogger<SetUpCheck> logger) : IStartupFilter
 {
+    // The two factories add no middleware. The pipeline is built from last to first, so they run before and after the routing middleware
+    // is constructed. By then, other startup filters have mapped their endpoints too.
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
+        app.Use(pipeline =>
+        {
+            application.RestoreSources();
+            return pipeline;
+        });
+
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(ApplicationTransactions)) is true)
             app.Use(UnsavedChanges.Around);
         next(app);
-        if (services.GetService<EndpointDataSource>() is { } endpoints)
-            Check(endpoints);
+
+        app.Use(pipeline =>
+        {
+            application.Build(app);
+            Check();
+            return pipeline;
+        });
     };
 
-    private void Check(EndpointDataSource source)
+    private void Check()
     {
-        var mapped = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
+        var mapped = application.All.ConvertAll(services.GetRequiredService<RazorPages>().Load);
         ThrowIfWrong(mapped, missing.Supplies);
-        if (missing.Supplies)
-            services.GetRequiredService<EndpointCheck>().Watch(source);
+
+        var locks = services.GetService<EndpointCheck>();
+        if (locks is { IsMiddlewareAdded: true } && !missing.Supplies)
+            locks.ThrowIfWrong(mapped);
+        if (locks is not null && (locks.IsMiddlewareAdded || missing.Supplies))
+            locks.Watch(application.GetSources());
 
         choices.Learn(mapped);
         var completed = mapped.ConvertAll(finisher.AddAttributes);
@@ -54,7 +75,8 @@ internal sealed class SetUpCheck(
         var overruled = mapped.Select(FastEndpointClasses.FindOverruled).OfType<string>();
         if (RecommendedSetUp.IsIn(services))
             ThrowIfAny(overruled);
-        foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(overruled))
+        var serviceMethods = services.GetService<LockedServiceMethods>()?.FindErrors(mapped) ?? [];
+        foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(overruled).Concat(serviceMethods))
             logger.Unprotected(mistake);
         services.GetService<ValueCheck>()?.Run(finished);
     }
@@ -80,7 +102,7 @@ internal sealed class SetUpCheck(
     }
 
     /// <param name="endpoints">The endpoints.</param>
-    /// <param name="checksSettings">False if <c>UseLocking</c> and <c>UseIdempotency</c> do that.</param>
+    /// <param name="checksSettings">False if they are checked only when <c>UseLocking</c> or <c>UseIdempotency</c> is called.</param>
     private void ThrowIfWrong(List<Endpoint> endpoints, bool checksSettings)
     {
         AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));

@@ -11,17 +11,18 @@ internal static class LockedServices
     /// <param name="registrations">The services of the application.</param>
     /// <param name="ofEndpoints">The metadata of all endpoints, because a method of a service can be the handler of one.</param>
     public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> ofEndpoints) =>
+        from member in FindMembers(registrations)
+        where !ofEndpoints.Any(one => member.HasTemplatesOf(one.Item as LockedAttribute))
+        select new AttributeWithoutReader(AttributePlaces.Services, AttributeWithoutReader.Locked, member.Problem);
+
+    /// <summary>Finds all service classes and methods that have the attribute, including those that are endpoint handlers.</summary>
+    public static IEnumerable<LockedServiceMember> FindMembers(IServiceCollection registrations) =>
         from type in registrations.SelectMany(TypesOf).OfType<Type>().Distinct()
         where AssemblyUses.Of(type.Assembly)?.Names(nameof(LockedAttribute)) is true && !HasOwnCheck(type)
         from member in MembersOf(type)
         let locked = member.GetCustomAttribute<LockedAttribute>()
         where locked is not null
-            && !ofEndpoints.Any(one => one.Item is LockedAttribute read && read.Templates.SequenceEqual(locked.Templates, StringComparer.Ordinal))
-        select new AttributeWithoutReader(
-            AttributePlaces.Services,
-            AttributeWithoutReader.Locked,
-            $"{(member == type ? type.Name : $"{type.Name}.{member.Name}")} is [Locked], but the attribute takes no lock on a service. "
-            + $"Put it on the endpoint or the request, or take the lock with {nameof(ILockProvider)}.");
+        select new LockedServiceMember(type, member, locked);
 
     private static Type?[] TypesOf(ServiceDescriptor service) => service.IsKeyedService
         ? [service.ServiceType, service.KeyedImplementationType, service.KeyedImplementationInstance?.GetType()]
@@ -37,4 +38,14 @@ internal static class LockedServices
         && (type.Namespace?.StartsWith("Microsoft.AspNetCore.Mvc", StringComparison.Ordinal) is true
             || type.GetInterfaces().Any(static implemented => implemented.Namespace is "MediatR")
             || HasOwnCheck(type.BaseType));
+}
+
+/// <summary>A service class, or one of its methods, that has <c>[Locked]</c>.</summary>
+internal sealed record LockedServiceMember(Type Service, MemberInfo Member, LockedAttribute Locked)
+{
+    public string Problem =>
+        $"{(Member == Service ? Service.Name : $"{Service.Name}.{Member.Name}")} is [Locked], but the attribute takes no lock on a service. "
+        + $"Put it on the endpoint or the request, or take the lock with {nameof(ILockProvider)}.";
+
+    public bool HasTemplatesOf(LockedAttribute? other) => other is not null && other.Templates.SequenceEqual(Locked.Templates, StringComparer.Ordinal);
 }

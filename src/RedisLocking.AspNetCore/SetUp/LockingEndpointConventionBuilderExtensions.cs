@@ -1,5 +1,6 @@
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
@@ -41,6 +42,7 @@ public static class LockingEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(locked);
         builder.Add(endpoint => endpoint.Metadata.Add(locked));
+        builder.Add(MinimalApiFilter.AddTo);
         UnregisteredConvention.Guard(builder, AttributeWithoutReader.Locked, EffectiveLock.Of);
         return builder;
     }

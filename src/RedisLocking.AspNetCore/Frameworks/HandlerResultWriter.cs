@@ -1,0 +1,55 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace RedisLocking.AspNetCore.Frameworks;
+
+/// <summary>Writes the return value of a minimal API as ASP.NET Core does for the declared return type.</summary>
+internal sealed class HandlerResultWriter(Type returnType, IServiceProvider services)
+{
+    private readonly Type _declaredType = UnwrapTask(returnType);
+    private readonly JsonSerializerOptions _json = services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
+
+    /// <summary>Returns false if ASP.NET Core should write the value, because neither the declared type nor ambient state affects the response.</summary>
+    public async ValueTask<bool> TryWriteAsync(HttpContext context, object? value)
+    {
+        switch (value)
+        {
+            case null when _declaredType.IsAssignableTo(typeof(IResult)):
+                throw new InvalidOperationException("The IResult returned by the Delegate must not be null.");
+            case null when _declaredType == typeof(string):
+                await context.Response.WriteAsync(text: null!).ConfigureAwait(false); // Throws, as it does without a filter.
+                return true;
+            case null or string or Task or ValueTask<object> or ValueTask<string> or ValueTask<IResult>:
+                return false;
+            case IResult result:
+                await result.ExecuteAsync(context).ConfigureAwait(false);
+                return true;
+            default:
+                return await TryWriteJsonAsync(context, value).ConfigureAwait(false);
+        }
+    }
+
+    private static Type UnwrapTask(Type type)
+    {
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+        return definition == typeof(Task<>) || definition == typeof(ValueTask<>) ? type.GenericTypeArguments[0] : type;
+    }
+
+    private async ValueTask<bool> TryWriteJsonAsync(HttpContext context, object value)
+    {
+        var declared = FindContract(_declaredType);
+        var usesDeclaredType = declared is not null && (declared.Type == value.GetType() || declared.PolymorphismOptions is not null);
+        var contract = usesDeclaredType ? declared : FindContract(typeof(object));
+        if (contract is null)
+            return false;
+
+        await context.Response.WriteAsJsonAsync(value, contract).ConfigureAwait(false);
+        return true;
+    }
+
+    private JsonTypeInfo? FindContract(Type type) => _json.TryGetTypeInfo(type, out var contract) ? contract : null;
+}

@@ -1,0 +1,159 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Requests;
+using RedisLocking.AspNetCore.Values;
+
+namespace RedisLocking.AspNetCore.Frameworks;
+
+/// <summary>The endpoint filter that checks the arguments of a locked minimal API. An endpoint that runs it also has it as metadata.</summary>
+/// <remarks>
+/// ASP.NET Core treats an endpoint differently as soon as it has any filter: it skips the handler if the status code is already an error, and
+/// it writes the return value as <see cref="object"/>. If the application has no filter on the endpoint, this class undoes both changes.
+/// </remarks>
+internal sealed class MinimalApiFilter
+{
+    private readonly RouteEndpointBuilder _builder;
+    private bool _hasInnerFilter;
+    private bool _hasOuterFilter;
+
+    private MinimalApiFilter(RouteEndpointBuilder builder) => _builder = builder;
+
+    /// <summary>Adds the filter before the application's filters. Does nothing if the endpoint isn't a minimal API, or already has the filter.</summary>
+    public static void AddTo(EndpointBuilder endpoint)
+    {
+        var isMinimalApi = endpoint.Metadata.OfType<MethodInfo>().Any() && !endpoint.Metadata.OfType<ActionDescriptor>().Any();
+        var isAdded = endpoint.FilterFactories.Any(static factory => factory.Target is MinimalApiFilter);
+        if (isMinimalApi && !isAdded && endpoint is RouteEndpointBuilder routed)
+            endpoint.FilterFactories.Insert(0, new MinimalApiFilter(routed).Create);
+    }
+
+    public static MinimalApiFilter? Find(Endpoint endpoint) => endpoint.Metadata.GetMetadata<MinimalApiFilter>();
+
+    /// <summary>Determines whether the endpoint is a minimal API whose handler receives a value of its lock name.</summary>
+    public static bool IsNeededBy(Endpoint endpoint, IServiceProvider services)
+    {
+        var isLockedHandler = endpoint.Metadata.GetMetadata<LockedAttribute>() is not null && endpoint.Metadata.GetMetadata<MethodInfo>() is not null;
+        if (!isLockedHandler || FastEndpoint.Of(endpoint) is not null)
+            return false;
+
+        try
+        {
+            return services.GetService<EndpointLocks>()?.Find(endpoint.With(run: null, new ShowsArguments())) is { Names.IsChecked: true };
+        }
+        catch (InvalidOperationException)
+        {
+            return false; // The lock is invalid, which the startup check reports.
+        }
+    }
+
+    /// <summary>Wraps the delegate of an endpoint that has the filter.</summary>
+    /// <remarks>The filter detects a binding failure by the status code, so the status code of an error page is hidden until the filter runs.</remarks>
+    public static RequestDelegate HideErrorStatus(RequestDelegate endpoint) => context =>
+    {
+        if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
+        {
+            context.Features.Set(new HiddenStatus(context.Response.StatusCode));
+            context.Response.StatusCode = StatusCodes.Status200OK;
+        }
+
+        return endpoint(context);
+    };
+
+    // ASP.NET Core creates the innermost delegate from an expression tree or with its source generator. Any other delegate is a filter.
+    private static bool IsHandlerInvocation(EndpointFilterDelegate next) =>
+        next.Target?.GetType().Namespace is "System.Runtime.CompilerServices" or "Microsoft.AspNetCore.Http.Generated";
+
+    private static bool TryRestoreStatus(HttpContext context)
+    {
+        if (context.Features.Get<HiddenStatus>() is not { } hidden)
+            return false;
+
+        context.Features.Set<HiddenStatus>(null);
+        context.Response.StatusCode = hidden.StatusCode;
+        return true;
+    }
+
+    /// <summary>Returns the response if the handler must not run, otherwise null.</summary>
+    private static async ValueTask<IResult?> CheckAsync(EndpointFilterInvocationContext invocation)
+    {
+        var arguments = new BoundArguments { ByPosition = invocation.Arguments };
+        var rejection = await LockedRequest.CheckAsync(invocation.HttpContext, arguments).ConfigureAwait(false);
+        if (rejection is not null)
+            return rejection;
+
+        var canStart = await HandlerStart.BeginAsync(invocation.HttpContext).ConfigureAwait(false);
+        return canStart ? null : Results.Empty;
+    }
+
+    // Filters are created after the attributes and conventions have added their metadata, so the effective lock is known here.
+    private EndpointFilterDelegate Create(EndpointFilterFactoryContext context, EndpointFilterDelegate next)
+    {
+        var endpoint = new RouteEndpoint(_builder.RequestDelegate!, _builder.RoutePattern, _builder.Order, new(_builder.Metadata), _builder.DisplayName);
+        if (!IsNeededBy(endpoint, _builder.ApplicationServices))
+            return next;
+
+        _builder.Metadata.Add(this);
+        _hasInnerFilter = !IsHandlerInvocation(next);
+        DetectOuterFilters();
+
+        var writer = new HandlerResultWriter(_hasInnerFilter ? typeof(object) : context.MethodInfo.ReturnType, _builder.ApplicationServices);
+        return invocation => InvokeAsync(invocation, next, writer);
+    }
+
+    // Factories run from last to first. An earlier one, such as the factory of AddValidation, hasn't decided yet whether it creates a filter.
+    private void DetectOuterFilters()
+    {
+        var factories = _builder.FilterFactories;
+        for (var index = 0; index < factories.Count && factories[index].Target != this; index++)
+        {
+            var factory = factories[index];
+            factories[index] = (context, inner) =>
+            {
+                var outer = factory(context, inner);
+                _hasOuterFilter |= outer != inner;
+                return outer;
+            };
+        }
+    }
+
+    private async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext invocation, EndpointFilterDelegate next, HandlerResultWriter writer)
+    {
+        // After a binding failure, the filters still run, but the handler doesn't.
+        var context = invocation.HttpContext;
+        if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
+            return await next(invocation).ConfigureAwait(false);
+
+        var hasErrorStatus = TryRestoreStatus(context);
+        var rejection = await CheckAsync(invocation).ConfigureAwait(false);
+        if (rejection is not null)
+            return rejection;
+
+        var isOnlyFilter = !_hasInnerFilter && !_hasOuterFilter;
+        var handlerInvocation = hasErrorStatus && isOnlyFilter ? new InvocationWithoutErrorStatus(invocation) : invocation;
+        var result = await next(handlerInvocation).ConfigureAwait(false);
+        if (_hasOuterFilter)
+            return result;
+
+        // Write the result here, because the AsyncLocal values that the handler has set are discarded when this method returns.
+        var isWritten = await writer.TryWriteAsync(context, result).ConfigureAwait(false);
+        return isWritten ? Results.Empty : result;
+    }
+
+    private sealed record HiddenStatus(int StatusCode);
+
+    // ASP.NET Core reads only the status code from this HttpContext. The handler receives the real one as an argument.
+    private sealed class InvocationWithoutErrorStatus(EndpointFilterInvocationContext invocation) : EndpointFilterInvocationContext
+    {
+        public override HttpContext HttpContext { get; } = new DefaultHttpContext();
+
+        public override IList<object?> Arguments => invocation.Arguments;
+
+        public override T GetArgument<T>(int index) => invocation.GetArgument<T>(index);
+    }
+}

@@ -1,0 +1,87 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Frameworks;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Builds the application's endpoints at startup and passes them to routing, so that the startup checks don't cause a second build.</summary>
+/// <remarks>
+/// The routing middleware copies the data sources of its route builder when it's constructed. The sources are therefore replaced only while the
+/// pipeline is built. A pipeline branch with a separate <c>UseRouting</c> call has its own route builder, which can't be reached.
+/// </remarks>
+internal sealed class ApplicationEndpoints(IServiceProvider services)
+{
+    private readonly List<(IList<EndpointDataSource> Sources, int Index, EndpointDataSource Original)> _replaced = [];
+    private readonly HashSet<Endpoint> _branchCopies = [];
+
+    /// <summary>The endpoints of all sources. Empty before <see cref="Build"/>.</summary>
+    public List<Endpoint> All { get; } = [];
+
+    /// <summary>The data sources of all route builders. Reading the composite itself would build the endpoints again.</summary>
+    public List<EndpointDataSource> GetSources() => services.GetService<EndpointDataSource>() switch
+    {
+        CompositeEndpointDataSource composite => [.. composite.DataSources],
+        { } source => [source],
+        null => [],
+    };
+
+    /// <summary>Call it after all endpoints are mapped, and before the routing middleware is constructed.</summary>
+    public void Build(IApplicationBuilder app)
+    {
+        // Routing gets all change tokens before it reads any endpoint. The order matters, because MVC builds its endpoints in both calls
+        // and keeps only the last endpoint filters of an action.
+        var sources = GetSources();
+        sources.ForEach(static source => source.GetChangeToken());
+
+        var routedSources = app.Properties.Values.OfType<IEndpointRouteBuilder>().FirstOrDefault()?.DataSources as IList<EndpointDataSource> ?? [];
+        foreach (var source in sources)
+            All.AddRange(PrebuiltEndpointDataSource.CanWrap(source) ? Prebuild(source, routedSources) : source.Endpoints);
+    }
+
+    /// <summary>Call it after the routing middleware is constructed.</summary>
+    public void RestoreSources()
+    {
+        foreach (var (sources, index, original) in _replaced)
+            sources[index] = original;
+        _replaced.Clear();
+    }
+
+    /// <summary>Finds the endpoint that runs the same handler with <see cref="MinimalApiFilter"/>. Returns null if there's none, or if it's ambiguous.</summary>
+    public Endpoint? FindWithFilter(Endpoint endpoint)
+    {
+        if (MinimalApiFilter.Find(endpoint) is not null && !_branchCopies.Contains(endpoint))
+            return endpoint;
+
+        // In a branch, routing builds the endpoint without the filter, so its requests run the copy that was built at startup.
+        var copies = All.FindAll(candidate => HaveSameHandlerAndRoute(candidate, endpoint));
+        return copies is [var copy] && MinimalApiFilter.Find(copy) is not null ? copy : null;
+    }
+
+    private static bool HaveSameHandlerAndRoute(Endpoint first, Endpoint second) =>
+        first.Metadata.GetMetadata<MethodInfo>() is { } handler
+        && handler == second.Metadata.GetMetadata<MethodInfo>()
+        && (first as RouteEndpoint)?.RoutePattern.RawText == (second as RouteEndpoint)?.RoutePattern.RawText
+        && GetHttpMethods(first).SequenceEqual(GetHttpMethods(second), StringComparer.Ordinal);
+
+    private static IReadOnlyList<string> GetHttpMethods(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
+
+    private IReadOnlyList<Endpoint> Prebuild(EndpointDataSource source, IList<EndpointDataSource> routedSources)
+    {
+        var prebuilt = new PrebuiltEndpointDataSource(source, services);
+        var index = routedSources.IndexOf(source);
+        if (index >= 0)
+        {
+            routedSources[index] = prebuilt;
+            _replaced.Add((routedSources, index, source));
+        }
+        else
+        {
+            _branchCopies.UnionWith(prebuilt.StartupEndpoints);
+        }
+
+        return prebuilt.StartupEndpoints;
+    }
+}

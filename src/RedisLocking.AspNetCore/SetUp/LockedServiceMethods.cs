@@ -1,0 +1,40 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.Core.Attributes.SetUp;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Finds <c>[Locked]</c> on a service method that has the same templates as an endpoint, but isn't the handler of one.</summary>
+/// <remarks><see cref="LockedServices"/> reports all other service methods. It compares only the templates, because it can't inspect handlers.</remarks>
+internal sealed class LockedServiceMethods(IServiceCollection registrations)
+{
+    public IEnumerable<string> FindErrors(IEnumerable<Endpoint> endpoints)
+    {
+        var lockedEndpoints = endpoints.Where(static endpoint => endpoint.Metadata.GetMetadata<LockedAttribute>() is not null).ToList();
+        if (lockedEndpoints.Count == 0)
+            return [];
+
+        var locks = lockedEndpoints.SelectMany(static endpoint => endpoint.Metadata.GetOrderedMetadata<LockedAttribute>());
+        var handlers = lockedEndpoints.SelectMany(static endpoint => endpoint.Metadata).SelectMany(GetHandlers);
+        return from method in LockedServices.FindMembers(registrations)
+               where method.Member is MethodInfo && locks.Any(method.HasTemplatesOf)
+               where !handlers.Any(handler => IsSameMethod(handler, method))
+               where !ApplicationReaders.AreDeclared(AttributePlaces.Services)
+               select method.Problem;
+    }
+
+    private static IEnumerable<MethodInfo> GetHandlers(object metadata) => metadata switch
+    {
+        MethodInfo handler => [handler],
+        _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.MembersOf(metadata).OfType<MethodInfo>(),
+        _ => [],
+    };
+
+    // The handler might be inherited by the service, or might override its method.
+    private static bool IsSameMethod(MethodInfo handler, LockedServiceMember method) =>
+        handler.Name == method.Member.Name
+        && (method.Service.IsAssignableTo(handler.DeclaringType) || method.Service.IsAssignableFrom(handler.DeclaringType));
+}

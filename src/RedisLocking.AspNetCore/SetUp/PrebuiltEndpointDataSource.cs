@@ -1,0 +1,83 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Primitives;
+using RedisLocking.AspNetCore.Frameworks;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Builds minimal APIs and route groups once for both the startup checks and routing, and adds <see cref="MinimalApiFilter"/>.</summary>
+/// <remarks>ASP.NET Core doesn't cache these endpoints. Each read of the original source runs the application's conventions and filter factories.</remarks>
+internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
+{
+    private readonly EndpointDataSource _source;
+    private readonly IServiceProvider _services;
+    private readonly IChangeToken _changesSinceStartup;
+    private readonly int _routesAtStartup;
+    private bool _wasRead;
+
+    public PrebuiltEndpointDataSource(EndpointDataSource source, IServiceProvider services)
+    {
+        _source = source;
+        _services = services;
+        _changesSinceStartup = source.GetChangeToken();
+        _routesAtStartup = CountRoutes(source);
+        StartupEndpoints = Build();
+    }
+
+    public IReadOnlyList<Endpoint> StartupEndpoints { get; }
+
+    /// <summary>The first reader receives <see cref="StartupEndpoints"/>. Each later read builds the endpoints, as the original source does.</summary>
+    public override IReadOnlyList<Endpoint> Endpoints
+    {
+        get
+        {
+            var isFirstRead = !Interlocked.Exchange(ref _wasRead, true);
+            var isUpToDate = !_changesSinceStartup.HasChanged && CountRoutes(_source) == _routesAtStartup;
+            return isFirstRead && isUpToDate ? StartupEndpoints : Build();
+        }
+    }
+
+    /// <summary>Determines whether the source is one of ASP.NET Core's internal sources for minimal APIs and groups. Other sources cache their endpoints.</summary>
+    public static bool CanWrap(EndpointDataSource source) => source.GetType() is { IsVisible: false } type && type.Assembly == typeof(RouteEndpoint).Assembly;
+
+    public override IChangeToken GetChangeToken() => _source.GetChangeToken();
+
+    // An application can map a route between startup and the first request. No change token signals that, and no public member exposes it.
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If the fields are trimmed, only routes that are mapped after startup are missed.")]
+    private static int CountRoutes(EndpointDataSource source)
+    {
+        const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+        if (source.GetType().GetField("_routeGroupBuilder", Private)?.GetValue(source) is IEndpointRouteBuilder group)
+            return group.DataSources.Sum(static part => 1 + CountRoutes(part));
+        return source.GetType().GetField("_routeEntries", Private)?.GetValue(source) is ICollection routes ? routes.Count : 0;
+    }
+
+    private IReadOnlyList<Endpoint> Build()
+    {
+        var endpoints = Build(extraHandlers: []);
+
+        // RequireLock adds the filter, but a lock that is added with WithMetadata is visible only when it's too late for that.
+        var missedHandlers = endpoints
+            .Where(endpoint => MinimalApiFilter.Find(endpoint) is null && MinimalApiFilter.IsNeededBy(endpoint, _services))
+            .Select(static endpoint => endpoint.Metadata.GetRequiredMetadata<MethodInfo>())
+            .ToHashSet();
+        return missedHandlers.Count == 0 ? endpoints : Build(missedHandlers);
+    }
+
+    // Only a convention can add a filter, and only a group can apply one from outside. A null prefix leaves the route patterns unchanged.
+    private IReadOnlyList<Endpoint> Build(HashSet<MethodInfo> extraHandlers)
+    {
+        return _source.GetGroupedEndpoints(new RouteGroupContext { Prefix = null!, Conventions = [AddFilterIfLocked], ApplicationServices = _services });
+
+        void AddFilterIfLocked(EndpointBuilder endpoint)
+        {
+            var handler = endpoint.Metadata.OfType<MethodInfo>().FirstOrDefault();
+            if (handler is not null && (handler.IsDefined(typeof(LockedAttribute)) || extraHandlers.Contains(handler)))
+                MinimalApiFilter.AddTo(endpoint);
+        }
+    }
+}
