@@ -69,7 +69,7 @@ public sealed class MissingMiddlewareTests
     [Fact]
     public async Task UseLocking_without_AddLocking_says_what_to_add() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartBareAsync(pipeline => pipeline.UseLocking(), _ => { })))
-            .Message.ShouldContain("builder.Services.AddEndpointLocking()");
+            .Message.ShouldContain("builder.AddRedisLocks()");
 
     [Fact]
     public async Task UseLocking_without_a_provider_says_what_to_add() =>

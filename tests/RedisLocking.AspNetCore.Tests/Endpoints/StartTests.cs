@@ -42,7 +42,7 @@ public sealed class StartTests
 
     [Fact]
     public async Task An_unknown_policy_stops_the_start() =>
-        (await StartFailureAsync(new LockedAttribute("a") { Policy = "pateint" })).ShouldContain("There is no lock policy 'pateint'; named are 'patient'");
+        (await StartFailureAsync(new LockedAttribute("a") { Policy = "pateint" })).ShouldContain("There is no lock policy 'pateint'. Use one of the registered policies ('patient')");
 
     [Fact]
     public async Task A_ttl_that_is_out_of_its_range_stops_the_start() =>
@@ -88,6 +88,15 @@ public sealed class StartTests
 
         failure.Message.ShouldContain($"The endpoint '{typeof(WrongController).FullName}.Get");
         failure.Message.ShouldContain("has no parameter of that name");
+    }
+
+    [Fact]
+    public async Task Startup_fails_with_a_hint_if_a_placeholder_has_a_route_constraint()
+    {
+        var failure = await Should.ThrowAsync<InvalidOperationException>(
+            () => TestApp.StartAsync(app => app.MapPost("/{id:int}", (int id) => "").RequireLock("order:{id:int}")));
+
+        failure.Message.ShouldEndWith("placeholders don't have route constraints. Write {id}.");
     }
 
     [Fact]

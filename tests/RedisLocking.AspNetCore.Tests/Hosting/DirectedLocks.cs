@@ -22,6 +22,9 @@ internal sealed class DirectedLocks : ILockProvider, IDisposable
     /// <summary>Nobody knows anything.</summary>
     public bool IsDown { get; set; }
 
+    /// <summary>Whether an acquisition completes asynchronously, as it does with Redis.</summary>
+    public bool AcquiresAsynchronously { get; set; }
+
     /// <summary>A release gets no answer.</summary>
     public bool ReleaseFails { get; set; }
 
@@ -73,6 +76,8 @@ internal sealed class DirectedLocks : ILockProvider, IDisposable
         public async ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default)
         {
             owner.Asked.Enqueue((wait, options));
+            if (owner.AcquiresAsynchronously)
+                await Task.Yield();
             if (owner.IsDown)
                 throw new LockUnavailableException(Name, $"The store of '{Name}' is down.");
             return await inner.TryAcquireAsync(wait, cancellationToken) is { } lease ? Grant(lease) : null;

@@ -47,6 +47,17 @@ internal sealed class TestApp : IAsyncDisposable
             },
             onKestrel);
 
+    /// <summary>Starts an application that handles request values as <c>AddRedisLocks</c> does.</summary>
+    public static Task<TestApp> StartAcceptingAnyValueAsync(Action<WebApplication> map, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
+        StartBareAsync(
+            map,
+            collection =>
+            {
+                collection.AddEndpointLocking().Configure<LockPolicies>(policies => policies.AcceptAnyValue = true);
+                services?.Invoke(collection);
+            },
+            onKestrel);
+
     /// <summary>Starts an application with just the pipeline and the services that are given, and an <see cref="ILockProvider"/>.</summary>
     public static async Task<TestApp> StartBareAsync(Action<WebApplication> pipeline, Action<IServiceCollection> services, bool onKestrel = false)
     {

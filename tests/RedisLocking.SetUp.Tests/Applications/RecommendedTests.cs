@@ -72,10 +72,26 @@ public sealed class RecommendedTests
         Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
     }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
 
+    [Fact]
+    public async Task A_service_method_with_the_template_of_an_endpoint_is_logged_and_the_application_starts()
+    {
+        var shop = Shop with
+        {
+            Services = ".AddScoped<Orders>()",
+            Pipeline = """app.MapPost("/", [Locked("a")] (Orders orders) => orders.PayAsync());""",
+            Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
+        };
+
+        var output = await shop.RunAsync();
+
+        output.ShouldContain("Orders.PayAsync is [Locked], but the attribute takes no lock on a service.");
+        output.ShouldEndWith(ApplicationRuns.RanOnce);
+    }
+
     [Theory]
-    [InlineData("{body:emial}", "takes no value {body:emial}")]
+    [InlineData("{body:emial}", "{body:emial} does not match any input")]
     [InlineData("{email}", "is written {body:email}")]
-    [InlineData("{form:email}", "takes no value {form:email}")]
+    [InlineData("{form:email}", "{form:email} does not match any input")]
     [InlineData("{value:basket}", """options.AddValue("basket", context => …)""")]
     public Task A_placeholder_that_never_has_a_value_stops_the_start(string placeholder, string mistake) => (Shop with
     {
@@ -96,7 +112,7 @@ public sealed class RecommendedTests
 
     [Fact]
     public Task A_handler_without_parameters_is_checked_too() =>
-        (Shop with { Pipeline = """app.MapPost("/", [Locked("a:{id}")] () => Work.Run());""" }).ShouldNotStartAsync("takes no value {id}");
+        (Shop with { Pipeline = """app.MapPost("/", [Locked("a:{id}")] () => Work.Run());""" }).ShouldNotStartAsync("{id} does not match any input");
 
     [Fact]
     public async Task A_value_that_the_handler_reads_itself_needs_a_choice()

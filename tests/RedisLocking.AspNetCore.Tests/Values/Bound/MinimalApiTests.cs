@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Net;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
@@ -7,6 +8,7 @@ using Microsoft.AspNetCore.Routing.Matching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
@@ -56,10 +58,10 @@ public sealed class MinimalApiTests
         await using var app = await TestApp.StartAsync(app =>
         {
             app.Use((context, next) => next(context.Response.StatusCode == StatusCodes.Status200OK ? NotFound(context) : context));
-            app.MapPost("/", [Locked("{id}")] (string? id) => "ran");
+            app.MapPost("/", [Locked("{id}")] (string? id, HttpResponse response) => $"ran with {response.StatusCode}");
         });
 
-        (await AnswerAsync(app, "?id=1")).Body.ShouldBe("ran");
+        (await AnswerAsync(app, "?id=1")).Body.ShouldBe("ran with 404");
         (await AnswerAsync(app, "")).Status.ShouldBe(HttpStatusCode.BadRequest);
 
         static HttpContext NotFound(HttpContext context)
@@ -87,11 +89,39 @@ public sealed class MinimalApiTests
         await using var app = await TestApp.StartAsync(app =>
         {
             foreach (var host in (string[])["a.example", "b.example"])
-                app.MapPost("/{id}", [Locked("{id}")] (int id) => host).RequireHost(host);
+                app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => host).RequireHost(host);
         });
 
-        (await AnswerAsync(app, "http://b.example/1")).Body.ShouldBe("b.example");
-        app.Logs.Ours(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(28);
+        (await app.Http.PostJsonAsync("http://b.example/", """{"name":"Ann"}""").TextAsync()).ShouldBe("b.example");
+        app.Locks.Granted.ShouldBe(["Ann", "ann"]);
+        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task AddValidation_determines_the_JSON_of_a_derived_type_as_it_does_without_a_lock(bool hasValidatedParameter)
+    {
+        Delegate handler = hasValidatedParameter ? ([Range(1, 9)] int id) => new Dog("Rex") : (int id) => new Dog("Rex");
+        await using var app = await TestApp.StartAsync(
+            app =>
+            {
+                app.MapPost("plain/{id}", handler);
+                app.MapPost("locked/{id}", handler).RequireLock("{id}");
+            },
+            services: services => services.AddValidation());
+
+        (await AnswerAsync(app, "locked/1")).ShouldBe(await AnswerAsync(app, "plain/1"));
+    }
+
+    [Fact]
+    public async Task A_null_result_throws_as_it_does_without_a_lock()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/{id}", [Locked("{id}")] IResult? (int id) => null));
+
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("1", null));
+
+        failure.Message.ShouldContain("must not be null");
     }
 
     [Fact]

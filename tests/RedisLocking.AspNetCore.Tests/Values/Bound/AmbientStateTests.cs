@@ -1,0 +1,57 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>A result sees the <c>AsyncLocal</c> values of its filters and handler, even if a second lock is acquired after model binding.</summary>
+[Tier.Unit]
+public sealed class AmbientStateTests
+{
+    private static readonly AsyncLocal<string> FilterState = new();
+    private static readonly AsyncLocal<string> HandlerState = new();
+
+    [Theory]
+    [InlineData("minimal", "ann", "-handler", 1)]
+    [InlineData("minimal", "Ann", "-handler", 2)]
+    [InlineData("action", "ann", "filter-handler", 1)]
+    [InlineData("action", "Ann", "filter-handler", 2)]
+    [InlineData("action", " Ann", "filter-handler", 3)]
+    public async Task A_lazy_result_sees_the_ambient_state_of_the_handler(string path, string name, string expected, int acquisitions)
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+            app =>
+            {
+                app.MapControllers();
+                app.MapPost("minimal", [Locked("{body:name}")] (LowerCase user) => SetStateAndQuery());
+            },
+            services => OneController.Add<TenantController>(services));
+        app.Locks.AcquiresAsynchronously = true;
+
+        var response = await app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""").TextAsync();
+
+        response.ShouldBe($"[\"{expected}\"]");
+        app.Locks.Asked.Count.ShouldBe(acquisitions);
+    }
+
+    private static IEnumerable<string> SetStateAndQuery()
+    {
+        HandlerState.Value = "handler";
+        return Enumerable.Range(0, 1).Select(_ => $"{FilterState.Value}-{HandlerState.Value}");
+    }
+
+    public sealed class TenantController : Controller
+    {
+        [HttpPost("action"), Locked("{body:name}")]
+        public IActionResult Query([FromBody] LowerCase user) => Ok(SetStateAndQuery());
+
+        public override void OnActionExecuting(ActionExecutingContext context)
+        {
+            FilterState.Value = "filter";
+            var user = (LowerCase)context.ActionArguments["user"]!;
+            user.Name = user.Name!.Trim();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>Reading the body before model binding doesn't change the outcome of a request.</summary>
+[Tier.Unit]
+public sealed class EarlyReadTests
+{
+    private static readonly string LargeBody = $$"""{"name":"ann","note":"{{new string('x', 70_000)}}"}""";
+
+    [Theory]
+    [InlineData("json")]
+    [InlineData("form")]
+    public async Task Request_limits_apply_and_MVC_logs_no_warning(string path)
+    {
+        await using var app = await StartControllerAsync();
+
+        (await PostAsync("ann").StatusAsync()).ShouldBe(200);
+        app.Logs.Lines.Where(line => line.Level >= LogLevel.Warning && line.Category.Contains("Mvc", StringComparison.Ordinal)).ShouldBeEmpty();
+        (await PostAsync(new string('x', 200)).StatusAsync()).ShouldBeOneOf(400, 413);
+
+        Task<HttpResponseMessage> PostAsync(string name) => path is "json"
+            ? app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""")
+            : app.Http.PostAsync(path, new FormUrlEncodedContent([new("name", name)]));
+    }
+
+    [Fact]
+    public async Task A_URL_encoded_form_is_not_written_to_a_temporary_file()
+    {
+        await using var app = await StartControllerAsync();
+
+        var response = await app.Http.PostAsync("notes/7", new FormUrlEncodedContent([new("note", new string('x', 40_000))])).TextAsync();
+
+        response.ShouldBe("in memory");
+    }
+
+    [Fact]
+    public async Task A_connection_reset_during_the_body_results_in_400()
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(app =>
+        {
+            app.Use((context, next) =>
+            {
+                context.Request.Body = new ResetStream();
+                return next(context);
+            });
+            app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => "ran");
+        });
+
+        (await app.Http.PostJsonAsync("", """{"name":"ann"}""").StatusAsync()).ShouldBe(400);
+    }
+
+    [Fact]
+    public async Task Reject_passes_a_large_body_to_model_binding_if_any_value_is_accepted()
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+            app => app.MapPost("/", [Locked("{body:name}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (LowerCase user) => "ran"));
+
+        (await app.Http.PostJsonAsync("", LargeBody).StatusAsync()).ShouldBe(200);
+        (await app.Http.PostJsonAsync("", LargeBody.Replace("name", "other", StringComparison.Ordinal)).StatusAsync()).ShouldBe(400);
+
+        app.Locks.Granted.ShouldBe(["ann"]);
+    }
+
+    [Theory]
+    [InlineData("minimal", "{}")]
+    [InlineData("action", "{}")]
+    [InlineData("action", "{")]
+    public async Task A_missing_value_results_in_400_if_a_constructor_uses_the_lease(string path, string json)
+    {
+        await using var app = await TestApp.StartAsync(MapLeaseUsers, services: AddLeaseUsers);
+
+        await (await app.Http.PostJsonAsync(path, json)).ProblemAsync(HttpStatusCode.BadRequest);
+    }
+
+    [Theory]
+    [InlineData("minimal")]
+    [InlineData("action")]
+    public async Task A_large_body_results_in_413_if_a_constructor_uses_the_lease(string path)
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(MapLeaseUsers, AddLeaseUsers);
+
+        await (await app.Http.PostJsonAsync(path, LargeBody)).ProblemAsync(HttpStatusCode.RequestEntityTooLarge);
+    }
+
+    private static Task<TestApp> StartControllerAsync() =>
+        TestApp.StartAcceptingAnyValueAsync(app => app.MapControllers(), services => OneController.Add<LimitedController>(services), onKestrel: true);
+
+    private static void AddLeaseUsers(IServiceCollection services) => OneController.Add<LeaseController>(services.AddScoped<TokenReader>());
+
+    private static void MapLeaseUsers(WebApplication app)
+    {
+        app.MapControllers();
+        app.MapPost("minimal", [Locked("{body:name}")] (LowerCase user, TokenReader reader) => reader.Token.ToString());
+    }
+
+    public sealed class TokenReader(ILockLease lease)
+    {
+        public FencingToken Token { get; } = lease.FencingToken;
+    }
+
+    public sealed class LeaseController(TokenReader reader) : ControllerBase
+    {
+        [HttpPost("action"), Locked("{body:name}")]
+        public IActionResult Run([FromBody] LowerCase user) => Ok(reader.Token.ToString());
+    }
+
+    public sealed class LimitedController : ControllerBase
+    {
+        [HttpPost("json"), Locked("{body:name}"), RequestSizeLimit(100)]
+        public IActionResult Json([FromBody] LowerCase user) => Ok();
+
+        [HttpPost("form"), Locked("{form:name}"), RequestFormLimits(ValueLengthLimit = 100)]
+        public IActionResult Form(string name) => ModelState.IsValid ? Ok() : BadRequest();
+
+        [HttpPost("notes/{id}"), Locked("{id}")]
+        public IActionResult Note(int id, string note) => Ok(Request.Body is FileBufferingReadStream { InMemory: false } ? "on disk" : "in memory");
+    }
+
+    private sealed class ResetStream : MemoryStream
+    {
+        public override bool CanSeek => false;
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            throw new ConnectionResetException("The connection was reset.");
+    }
+}

@@ -1,0 +1,59 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+[Tier.Unit]
+public sealed class ListTests
+{
+    [Theory]
+    [InlineData("?id=7", "order:7")]
+    [InlineData("?id=8&id=0&id=08", "order:0", "order:8")]
+    public async Task Each_element_of_a_list_is_locked_in_one_acquisition(string query, params string[] expected)
+    {
+        await using var app = await StartAsync();
+
+        await app.Http.PostAsync($"orders{query}", null).TextAsync();
+
+        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(expected);
+        app.Locks.Asked.Count.ShouldBe(1);
+        app.Locks.Released.ShouldBe(expected.Length);
+    }
+
+    [Fact]
+    public async Task A_template_with_two_lists_locks_each_combination()
+    {
+        await using var app = await StartAsync();
+
+        await app.Http.PostAsync("seats?row=1&row=2&seat=3&seat=4", null).TextAsync();
+
+        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["1:3", "1:4", "2:3", "2:4"]);
+    }
+
+    [Fact]
+    public async Task A_list_of_more_than_500_values_is_rejected_and_not_run_without_locks()
+    {
+        await using var app = await StartAsync();
+
+        await PostIdsAsync(500).TextAsync();
+        var problem = await (await PostIdsAsync(501)).ProblemAsync(HttpStatusCode.BadRequest);
+
+        app.Locks.Granted.Count.ShouldBe(500);
+        problem.Detail().ShouldBe("The value of {body:ids} has too many elements: a request can lock at most 500.");
+
+        Task<HttpResponseMessage> PostIdsAsync(int count) =>
+            app.Http.PostJsonAsync("batch", $$"""{"ids":[{{string.Join(',', Enumerable.Range(0, count))}}]}""");
+    }
+
+    private static Task<TestApp> StartAsync() => TestApp.StartAcceptingAnyValueAsync(app =>
+    {
+        app.MapPost("orders", [Locked("order:{id}")] ([FromQuery] int[] id) => "ran");
+        app.MapPost("seats", [Locked("{row}:{seat}")] ([FromQuery] int[] row, [FromQuery] int[] seat) => "ran");
+        app.MapPost("batch", [Locked("order:{body:ids}")] (Batch batch) => "ran");
+    });
+
+    public sealed record Batch(IReadOnlyList<int> Ids);
+}

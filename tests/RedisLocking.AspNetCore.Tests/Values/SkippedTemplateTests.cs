@@ -1,0 +1,123 @@
+using System.ComponentModel.DataAnnotations;
+using System.Security.Claims;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+[Tier.Unit]
+public sealed class SkippedTemplateTests
+{
+    [Fact]
+    public async Task Each_missing_placeholder_is_logged_once_even_if_another_template_has_its_value()
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+            app => app.MapPost("/{id}", [Locked("order:{id}", "wallet:{claim:uid}", "cart:{cookie:cart}")] (int id) => "ran"));
+
+        await app.Http.PostAsync("1", null).TextAsync();
+        await app.Http.PostAsync("2", null).TextAsync();
+
+        var warnings = app.Logs.Ours(LogLevel.Warning).ToList();
+        warnings.Select(warning => warning.Id).ShouldBe([23, 23]);
+        warnings[0].Text.ShouldContain("{claim:uid}");
+        warnings[1].Text.ShouldContain("{cookie:cart}");
+    }
+
+    [Theory]
+    [InlineData(WhenValueIsMissing.Proceed, 200)]
+    [InlineData(WhenValueIsMissing.Reject, 400)]
+    public async Task An_optional_value_can_be_omitted_without_a_warning_and_does_not_affect_other_values(WhenValueIsMissing whenMissing, int withoutId)
+    {
+        var locked = new LockedAttribute("order:{id}", "coupon:{query:coupon|lower}") { OptionalValues = ["query:coupon"], WhenValueIsMissing = whenMissing };
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (int? id, string? coupon) => "ran").RequireLock(locked));
+
+        await app.Http.PostAsync("?id=1", null).TextAsync();
+        await app.Http.PostAsync("?id=2&coupon=free", null).TextAsync();
+
+        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["coupon:free", "order:1", "order:2"]);
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        (await app.Http.PostAsync("", null).StatusAsync()).ShouldBe(withoutId);
+    }
+
+    [Fact]
+    public async Task Startup_fails_if_an_optional_value_matches_no_placeholder()
+    {
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAcceptingAnyValueAsync(
+            app => app.MapPost("/", [Locked("cart:{cookie:cart}", OptionalValues = ["cart"])] () => "ran")));
+
+        failure.Message.ShouldContain("OptionalValues of [Locked] contains 'cart', which matches no placeholder.");
+    }
+
+    [Fact]
+    public async Task A_form_that_fails_validation_with_an_empty_field_is_not_logged()
+    {
+        await using var app = await StartShopAsync(acceptsAnyValue: true);
+
+        (await app.Http.PostAsync("Shop/Register", new FormUrlEncodedContent([new("email", "")])).TextAsync()).ShouldBe("invalid");
+
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task The_warning_for_a_conventional_route_identifies_the_action()
+    {
+        await using var app = await StartShopAsync(acceptsAnyValue: true);
+
+        await app.Http.PostAsync("Shop/Misspelled", null).TextAsync();
+
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldStartWith("A request to /Shop/Misspelled had no value for {claim:usb}");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_claim_and_a_computed_value_from_an_authorization_filter_are_locked(bool acceptsAnyValue)
+    {
+        await using var app = await StartShopAsync(acceptsAnyValue);
+
+        await app.Http.PostAsync("Shop/Cart", null).TextAsync();
+
+        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["basket:ada", "cart:ada"]);
+        app.Locks.Asked.Count.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_string_header_that_only_the_lock_reads_is_not_reported_at_startup()
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", [Locked("site:{header:Host|lower}")] () => "ran"));
+
+        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+    }
+
+    private static Task<TestApp> StartShopAsync(bool acceptsAnyValue) => TestApp.StartBareAsync(
+        app => app.MapControllerRoute("default", "Shop/{action}/{id?}", new { controller = "Shop" }),
+        services =>
+        {
+            OneController.Add<ShopController>(services).AddMvcOptions(options => options.Filters.Add(new SignInFilter()));
+            services.AddEndpointLocking(options => options.AddValue("basket", context => context.User.FindFirstValue("sub")));
+            services.Configure<LockPolicies>(policies => policies.AcceptAnyValue = acceptsAnyValue);
+        });
+
+    public sealed class ShopController : ControllerBase
+    {
+        [Locked("register:{form:email}")]
+        public IActionResult Register([Required] string email) => Content(ModelState.IsValid ? "valid" : "invalid");
+
+        [Locked("cart:{claim:usb}")]
+        public IActionResult Misspelled() => Content("<p>Saved</p>", "text/html");
+
+        [Locked("cart:{claim:sub}", "basket:{value:basket}")]
+        public IActionResult Cart() => Content("ran");
+    }
+
+    private sealed class SignInFilter : IAuthorizationFilter
+    {
+        public void OnAuthorization(AuthorizationFilterContext context) =>
+            context.HttpContext.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim("sub", "ada")], "test"));
+    }
+}
