@@ -1,6 +1,7 @@
 using RedisLocking.Benchmarks.CommandLine;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Reporting;
+using RedisLocking.Benchmarks.Requests;
 using RedisLocking.Benchmarks.Scenarios;
 using RedisLocking.Benchmarks.Workers;
 using StackExchange.Redis;
@@ -21,11 +22,18 @@ if (args is [WorkerProgram.Verb])
     return Success;
 }
 
+if (args is [StartupApp.Verb, var variant, var redis])
+{
+    await StartupApp.RunAsync(Enum.Parse<StartupVariant>(variant), redis, Console.Out);
+    return Success;
+}
+
 IScenario[] scenarios =
 [
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite, new HandoffScenario(), new IdleScenario(),
     new RefuseScenario(), new HeldScenario(), new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(), new RequestScenario(),
     new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new WatchesScenario(), new FencingScenario(), new MicroScenario(),
+    new StartupScenario(),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 
