@@ -65,9 +65,9 @@ internal static partial class RequestLog
     public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
-        "These placeholders match no handler input of a known type: {Placeholders}. Check their spelling, because a misspelled placeholder acquires no "
-        + "lock. If the spelling is correct, equal values such as 7 and 07 acquire different locks. {Advice}. Alternatively, add a route constraint, "
-        + "or add the trim modifier if the value is a string")]
+        "Some placeholders match no handler input of a known type. Check their spelling, because a misspelled placeholder acquires no lock. "
+        + "If the spelling is correct, equal values such as 7 and 07 might acquire different locks: {Placeholders}. {Advice}. "
+        + "Alternatively, add a route constraint, or add the trim modifier if the value is a string")]
     public static partial void UnknownTypes(this ILogger logger, string placeholders, string advice);
 
     [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not cover its clicks and forms. {LockInHandler}")]

@@ -11,13 +11,18 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Frameworks;
 
-/// <summary>The endpoint filter that checks the arguments of a locked minimal API. An endpoint that runs it also has it as metadata.</summary>
+/// <summary>The endpoint filter that checks the arguments of a locked minimal API. An endpoint that needs it also has it as metadata.</summary>
 /// <remarks>
 /// ASP.NET Core treats an endpoint differently as soon as it has any filter: it skips the handler if the status code is already an error, and
 /// it writes the return value as <see cref="object"/>. If the application has no filter on the endpoint, this class undoes both changes.
 /// </remarks>
 internal sealed class MinimalApiFilter
 {
+    // ASP.NET Core creates the delegate that calls the handler from an expression tree, or with its source generator.
+    // The target of any other delegate belongs to a filter.
+    private const string ExpressionTargetNamespace = "System.Runtime.CompilerServices";
+    private const string GeneratedTargetNamespace = "Microsoft.AspNetCore.Http.Generated";
+
     private readonly RouteEndpointBuilder _builder;
     private bool _hasInnerFilter;
     private bool _hasOuterFilter;
@@ -65,10 +70,6 @@ internal sealed class MinimalApiFilter
         return endpoint(context);
     };
 
-    // ASP.NET Core creates the innermost delegate from an expression tree or with its source generator. Any other delegate is a filter.
-    private static bool IsHandlerInvocation(EndpointFilterDelegate next) =>
-        next.Target?.GetType().Namespace is "System.Runtime.CompilerServices" or "Microsoft.AspNetCore.Http.Generated";
-
     private static bool TryRestoreStatus(HttpContext context)
     {
         if (context.Features.Get<HiddenStatus>() is not { } hidden)
@@ -95,11 +96,17 @@ internal sealed class MinimalApiFilter
     private EndpointFilterDelegate Create(EndpointFilterFactoryContext context, EndpointFilterDelegate next)
     {
         var endpoint = new RouteEndpoint(_builder.RequestDelegate!, _builder.RoutePattern, _builder.Order, new(_builder.Metadata), _builder.DisplayName);
-        if (!IsNeededBy(endpoint, _builder.ApplicationServices))
+        var isNeeded = IsNeededBy(endpoint, _builder.ApplicationServices);
+        if (isNeeded)
+            _builder.Metadata.Add(this);
+
+        // Generated code treats every factory as a filter. If this is the only factory, its effects must be undone even if nothing is checked.
+        var targetNamespace = next.Target?.GetType().Namespace;
+        var isOnlyFactoryOfGeneratedCode = targetNamespace is GeneratedTargetNamespace && _builder.FilterFactories.Count == 1;
+        if (!isNeeded && !isOnlyFactoryOfGeneratedCode)
             return next;
 
-        _builder.Metadata.Add(this);
-        _hasInnerFilter = !IsHandlerInvocation(next);
+        _hasInnerFilter = targetNamespace is not ExpressionTargetNamespace && !isOnlyFactoryOfGeneratedCode;
         DetectOuterFilters();
 
         var writer = new HandlerResultWriter(_hasInnerFilter ? typeof(object) : context.MethodInfo.ReturnType, _builder.ApplicationServices);

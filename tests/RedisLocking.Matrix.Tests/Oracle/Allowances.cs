@@ -58,6 +58,7 @@ internal static class Allowances
     private static bool HasOddBody(RequestCell request) =>
         request.Endpoint.Placeholder.Contains("body:", StringComparison.Ordinal)
         && (request.Carrier is Carrier.JsonWithTrailingComma or Carrier.JsonWithComment or Carrier.Utf16Json
+            || request.Endpoint.Kind is Kind.NumberList
             || request.Carrier.IsForm()
             || request.Rival.IsForm());
 
