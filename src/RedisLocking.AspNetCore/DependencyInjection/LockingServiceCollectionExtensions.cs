@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.ApiDescriptions;
 using RedisLocking.AspNetCore.Configuration;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Problems;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.SetUp;
@@ -68,6 +69,7 @@ public static class LockingServiceCollectionExtensions
         ScopeIdentity.Add(services);
         services.AddExceptionHandler<LockExceptionHandler>().AddSingleton<IDeveloperPageExceptionFilter, LockExceptionHandler>();
         EndpointGuards.Add(services);
+        ProblemPageFallback.Add(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockedApiDescriptions>());
         return services;
     }

@@ -1,4 +1,5 @@
 using RedisLocking.AspNetCore.Optimistic;
+using RedisLocking.AspNetCore.Problems;
 using RedisLocking.Optimistic;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -14,6 +15,7 @@ public static class VersionedStoreAnswersServiceCollectionExtensions
     public static IServiceCollection AddVersionedStoreAnswers(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
+        ProblemPageFallback.Add(services);
         return services.AddProblemDetails().AddExceptionHandler<VersionExceptionHandler>();
     }
 }

@@ -37,6 +37,7 @@ public static class RedisLocksHostBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var name = Checked(connectionName);
+        AttributeGuards.PrepareAdapters();
         return builder.ConfigureServices((_, services) => Add(services, name, configure));
     }
 

@@ -18,6 +18,10 @@ internal static class AttributeGuards
             GuardRequests(services);
     }
 
+    /// <summary>Prepares the adapters for an <c>IHostBuilder</c>, which calls <see cref="AddAdapters"/> only while it builds the host.</summary>
+    public static void PrepareAdapters() =>
+        Type.GetType("RedisLocking.DependencyInjection.HostBuildHook, RedisLocking.MediatR")?.GetMethod("Subscribe")?.Invoke(null, null);
+
     /// <summary>Makes the attributes work in each adapter that is installed, in the recommended way.</summary>
     public static void AddAdapters(IServiceCollection services)
     {
