@@ -11,7 +11,7 @@ namespace RedisLocking.Migration.Tests;
 [Tier.System]
 public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
 {
-    private const int LockReacquiredEvent = 61;
+    private const int LockReacquiredEvent = 71;
 
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan UntilNextAttempt = Expiry / 2;

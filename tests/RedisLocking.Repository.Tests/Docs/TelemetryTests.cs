@@ -45,7 +45,11 @@ public sealed partial class TelemetryTests
     [Fact]
     public void The_table_of_warnings_has_the_event_ids()
     {
-        string[] logs = ["/Diagnostics/LockLog.cs", ".Core/Threads/IsolatedLogger.cs", ".Core/Locks/Flows/FlowLog.cs", ".Core/Locks/Jobs/JobLog.cs"];
+        string[] logs =
+        [
+            "/Diagnostics/LockLog.cs", ".Core/Threads/IsolatedLogger.cs", ".Core/Locks/Flows/FlowLog.cs", ".Core/Locks/Jobs/JobLog.cs",
+            ".Core/Migration/AdapterLog.cs",
+        ];
         var ids = logs.SelectMany(log => Warning().Matches(RepositoryFiles.Read($"src/RedisLocking{log}"))).Select(match => match.Groups["id"].Value);
 
         MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.SelectMany(row => row[0].Split(", ")).ShouldBe(ids, ignoreOrder: true);
