@@ -36,8 +36,8 @@ public sealed class LockPoliciesTests
     public void Get_UnknownName_ListsThoseThatThereAre()
     {
         Should.Throw<ArgumentException>(() => _policies.Get("PATIENT")).Message
-            .ShouldStartWith("There is no lock policy 'PATIENT'; named are 'Patient', 'patient'.");
-        Should.Throw<ArgumentException>(() => new LockPolicies().Get("x")).Message.ShouldStartWith("There is no lock policy 'x'; none is named.");
+            .ShouldStartWith("There is no lock policy 'PATIENT'. Use one of the registered policies ('Patient', 'patient')");
+        Should.Throw<ArgumentException>(() => new LockPolicies().Get("x")).Message.ShouldStartWith("There is no lock policy 'x'. Register it with ");
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     public async Task A_policy_that_is_not_named_stops_the_start_and_one_that_is_does_not()
     {
         _app.Handle<PayPatiently, string>(_ => "paid");
-        (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'; none is named.");
+        (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'. Register it with ");
 
         await using var other = new TestApp();
         other.Handle<PayPatiently, string>(_ => "paid").Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()));

@@ -43,7 +43,7 @@ public sealed class LockedRequestTests
     [InlineData(typeof(WholeList), "{Ids} is a Int32[], which is not a single value")]
     [InlineData(typeof(AnyObject), "{Id} is a Object, which is not a single value")]
     [InlineData(typeof(BadModifier), "unknown modifier 'lowercase' in {Id|lowercase} at index 2; the modifiers are lower, upper, trim, hash")]
-    [InlineData(typeof(UnknownPolicy), "There is no lock policy 'hasty'; named are 'patient'")]
+    [InlineData(typeof(UnknownPolicy), "There is no lock policy 'hasty'. Use one of the registered policies ('patient')")]
     [InlineData(typeof(BadTtl), "TtlMilliseconds of [Locked] must be between 100 (100 ms) and 86,400,000 (24 h); it is 1")]
     [InlineData(typeof(TooFewPermits), "Permits of [Locked] must be 1 to 1,000,000, or 0 for no semaphore; it is -1")]
     [InlineData(typeof(BothKinds), "Mode (Read) and Permits (5) exclude each other: a semaphore has neither readers nor writers")]

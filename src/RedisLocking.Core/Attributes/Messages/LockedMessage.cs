@@ -73,10 +73,11 @@ internal sealed record LockedMessage
         try
         {
             var policy = policies.For(attribute);
-            return new LockedMessage(type, policy, attribute.ShareHeld, FindFenced(type, policy), [.. attribute.Templates.Select(LockTemplate.Parse)])
-            {
-                Rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue),
-            };
+            var fenced = FindFenced(type, policy);
+            var templates = attribute.Templates.Select(LockTemplate.Parse).ToArray();
+            var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = attribute.OptionalValues };
+            rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
+            return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates) { Rules = rules };
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
@@ -140,7 +141,7 @@ internal sealed record LockedMessage
     private static LockedMessage OfWrapper(Type type, LockedAttribute attribute, string inner)
     {
         var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0, ShareHeld: false, Methods: null }
-            and { Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject };
+            and { Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
         if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
             throw new LockedMessageException(type, "it takes the locks of the message inside of it, so names, settings and [Fenced] belong on that message");
 
