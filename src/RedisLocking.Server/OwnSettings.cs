@@ -7,6 +7,7 @@ using RedisLocking.Server.Configuration;
 using RedisLocking.Server.Reserve;
 using RedisLocking.Server.Settings;
 using RedisLocking.Server.Telemetry;
+using RedisLocking.Settings;
 
 namespace RedisLocking.Server;
 
@@ -22,7 +23,8 @@ internal static class OwnSettings
     public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) Check(ConfigurationManager configuration)
     {
         var service = new SettingsReader();
-        service.Read(configuration.GetSection(ServiceOptions.Section), [.. KnownSetting.Of(typeof(ServiceOptions)), .. AccessOptions.Settings]);
+        service.Read(configuration.GetSection(ServiceOptions.Section),
+            [.. SettingDefinition.FromProperties(typeof(ServiceOptions)), .. AccessOptions.Settings]);
         service.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
 
         // The library logs the warnings for these sections when it binds them.

@@ -1,13 +1,15 @@
 using RedisLocking.Server.Settings;
+using RedisLocking.Settings;
 
 namespace RedisLocking.Server.ApiKeys;
 
 /// <summary>Represents the access settings in the <c>Service</c> section, which are validated at startup.</summary>
 internal sealed class AccessOptions
 {
-    public static readonly KnownSetting KeysSetting = new(nameof(ApiKeys), typeof(IList<ApiKeyOptions>), ApiKeyOptions.Settings);
+    public static readonly SettingDefinition KeysSetting = new(nameof(ApiKeys), typeof(IList<ApiKeyOptions>), ApiKeyOptions.Settings);
 
-    public static readonly KnownSetting[] Settings = [.. KnownSetting.Of(typeof(AccessOptions)).Where(setting => setting.Name != nameof(ApiKeys)), KeysSetting];
+    public static readonly SettingDefinition[] Settings =
+        [.. SettingDefinition.FromProperties(typeof(AccessOptions)).Where(setting => setting.Name != nameof(ApiKeys)), KeysSetting];
 
     /// <summary>Gets or sets the API keys that the service accepts.</summary>
     /// <value>Default: none. Outside of Development, the service fails to start without a key or <see cref="AllowAnonymous"/>.</value>

@@ -1,11 +1,12 @@
 using RedisLocking.Server.Settings;
+using RedisLocking.Settings;
 
 namespace RedisLocking.Server.ApiKeys;
 
 /// <summary>Represents an API key in the configuration, which contains only the hash of the key.</summary>
 internal sealed class ApiKeyOptions
 {
-    public static readonly KnownSetting[] Settings = KnownSetting.Of(typeof(ApiKeyOptions));
+    public static readonly SettingDefinition[] Settings = SettingDefinition.FromProperties(typeof(ApiKeyOptions));
 
     /// <summary>Gets or sets the name of the key, which is used in logs, rate limits and the dashboard.</summary>
     public string? Name { get; set; }

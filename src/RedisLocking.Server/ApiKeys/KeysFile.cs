@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Configuration.Json;
 using RedisLocking.Server.Json;
 using RedisLocking.Server.Settings;
+using RedisLocking.Settings;
 
 namespace RedisLocking.Server.ApiKeys;
 
@@ -13,7 +14,7 @@ namespace RedisLocking.Server.ApiKeys;
 /// <param name="Text">The text of the file, or null if the file is invalid or couldn't be read.</param>
 internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mistake, string? Text = null)
 {
-    private static readonly KnownSetting[] Known = [AccessOptions.KeysSetting];
+    private static readonly SettingDefinition[] Known = [AccessOptions.KeysSetting];
 
     public static KeysFile Read(string path)
     {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using RedisLocking.Server.Settings;
 using RedisLocking.Server.Stores;
+using RedisLocking.Settings;
 
 namespace RedisLocking.Server.Reserve;
 
@@ -12,7 +12,7 @@ internal sealed partial class MemoryLimit
 
     public const string Form = "a percentage of the maxmemory of Redis from 1% to 99%, such as 75%, or a size such as 150mb or 2gb";
 
-    public static readonly KnownSetting Setting = new("MemoryLimit", typeof(string));
+    public static readonly SettingDefinition Setting = new("MemoryLimit", typeof(string));
 
     private const decimal LeastBytes = 1_000_000;
 

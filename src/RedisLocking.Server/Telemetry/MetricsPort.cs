@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 using RedisLocking.Server.Configuration;
 using RedisLocking.Server.Diagnostics;
-using RedisLocking.Server.Settings;
+using RedisLocking.Settings;
 
 namespace RedisLocking.Server.Telemetry;
 
@@ -18,7 +18,7 @@ internal static class MetricsPort
     private const string Address = "Address";
     private const string FrameworkDefault = "http://localhost:5000";
 
-    public static IReadOnlyList<KnownSetting> Settings { get; } = [new(Port, typeof(int)), new(Address, typeof(string))];
+    public static IReadOnlyList<SettingDefinition> Settings { get; } = [new(Port, typeof(int)), new(Address, typeof(string))];
 
     /// <summary>Returns the configured port, or null if there is none.</summary>
     /// <exception cref="OptionsValidationException">The value is not a port.</exception>

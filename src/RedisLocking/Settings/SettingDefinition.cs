@@ -6,7 +6,7 @@ namespace RedisLocking.Settings;
 /// <param name="Name">The key within the section.</param>
 /// <param name="Type">The type of the value. For a nullable value, the underlying type.</param>
 /// <param name="Children">The settings of a nested section, or of each element in a list of sections. Null for all other settings.</param>
-internal record SettingDefinition(string Name, Type Type, IReadOnlyList<SettingDefinition>? Children = null)
+internal sealed record SettingDefinition(string Name, Type Type, IReadOnlyList<SettingDefinition>? Children = null)
 {
     public bool IsList => Type.IsConstructedGenericType && Type.GetGenericTypeDefinition() == typeof(IList<>);
 
