@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>A transaction is in one hash slot.</summary>
+/// <summary>Verifies that a transaction is limited to one hash slot.</summary>
 [Tier.System]
 public sealed class ClusterSlotTests : IAsyncLifetime
 {
@@ -80,10 +80,10 @@ public sealed class ClusterSlotTests : IAsyncLifetime
         to.ShouldNotBe(from);
         var before = await _cluster.CountTryAgainAsync();
 
-        // The sequence is still here. But it has no range of its own, and the node refuses to look for that key.
+        // The sequence is still on the source node, but its range key doesn't exist, so the node returns TRYAGAIN.
         var migration = await _cluster.BeginMigrationAsync(slot, to);
         var (looking, taking) = (sequence.PeekAsync().AsTask(), sequence.NextAsync().AsTask());
-        await Eventually.BecomesTrueAsync(async () => looking.IsCompleted || await _cluster.CountTryAgainAsync() > before, "the node has answered");
+        await Eventually.BecomesTrueAsync(async () => looking.IsCompleted || await _cluster.CountTryAgainAsync() > before, "the node has replied");
         looking.IsCompleted.ShouldBeFalse();
         await migration.MoveKeysAsync();
         await migration.FinishAsync();

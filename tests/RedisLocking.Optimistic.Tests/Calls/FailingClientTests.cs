@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>A client that throws what it should not, or that is closed.</summary>
+/// <summary>Tests the store with a Redis client that throws unexpected exceptions or is closed.</summary>
 [Tier.Redis]
 public sealed class FailingClientTests
 {
@@ -21,7 +21,7 @@ public sealed class FailingClientTests
         var client = Replacing.Create<IConnectionMultiplexer>(real, typeof(IDatabase), real.GetDatabase());
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 
-        // The first call asks the server for its layout, and sends no put if that fails.
+        // The first call queries the server topology, and doesn't send the put if that query fails.
         await store.PutAsync("first", 1).WithPatience();
         ((Replacing)client).Return(database);
 
@@ -40,7 +40,7 @@ public sealed class FailingClientTests
         (await Should.ThrowAsync<StoreUnavailableException>(() => sequence.NextAsync().WithPatience())).MayHaveHappened.ShouldBeFalse();
     }
 
-    /// <summary>Passes calls on to a real object, except for the methods with one return type.</summary>
+    /// <summary>Forwards calls to a real object, except for methods with a specific return type.</summary>
     public class Replacing : DispatchProxy
     {
         private (object Real, Type Returns, object Result) _rule;

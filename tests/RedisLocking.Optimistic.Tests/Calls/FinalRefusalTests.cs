@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>The first copy of a call arrives after the second was refused, when the reason for the refusal is gone.</summary>
+/// <summary>Verifies that a delayed call has no effect after its retry was rejected, even if the reason for the rejection no longer applies.</summary>
 [Tier.System]
 public sealed class FinalRefusalTests : DedicatedRedisTestBase
 {

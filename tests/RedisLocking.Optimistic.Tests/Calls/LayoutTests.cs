@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>What stands in Redis, and what is left alone there.</summary>
+/// <summary>Tests the data layout in Redis, and verifies that unrelated keys aren't modified.</summary>
 [Tier.Redis]
 public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -26,7 +26,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         (await _server.CliAsync("HGET", "store:group:{order:42}", "v1")).Text!.ShouldEndWith(" 1");
     }
 
-    // The first release writes v1 alone.
+    // The first release writes only the v1 field.
     [Fact]
     public async Task A_change_of_the_first_release_is_not_put_down_to_the_member_that_changed_before()
     {

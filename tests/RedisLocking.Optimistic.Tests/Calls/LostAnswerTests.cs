@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>Connections that are cut between the change and its answer: what was asked for happens once, and is answered.</summary>
+/// <summary>Verifies that a change is applied once and returns its result when the connection is closed before the reply arrives.</summary>
 [Tier.System]
 public sealed class LostAnswerTests : DedicatedRedisTestBase
 {
@@ -51,7 +51,7 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
         (await _elsewhere.GetAsOfAsync<int>("a", kept.ModifyRevision)).ShouldBe(kept);
     }
 
-    // The last writer of the entry does not tell any more whether the lost call was made: its own record does.
+    // The entry no longer shows whether the first attempt succeeded, so the retry relies on the call record.
     [Fact]
     public async Task It_is_known_to_be_made_though_somebody_else_has_written_since()
     {
@@ -89,7 +89,7 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
         (await _elsewhere.GetAsync<int>("a"))!.Value.ShouldBe(2);
     }
 
-    // The answer is kept with the change, however deep it is.
+    // The reply is stored with the change, regardless of the nesting depth.
     [Fact]
     public async Task All_that_came_of_a_transaction_is_answered_from_its_record()
     {
@@ -121,7 +121,7 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
         (await _elsewhere.Sequence("marked-sequence").PeekAsync()).ShouldBe(6);
     }
 
-    // A network may deliver a packet long after its connection has gone.
+    // A network can deliver a packet long after its connection was closed.
     [Fact]
     public async Task A_call_that_arrives_when_it_was_answered_already_does_nothing()
     {
@@ -184,7 +184,7 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
         }
     }
 
-    // Whenever something has come through, some twenty times: how long a connection takes to be made depends on the machine.
+    // Drop connections based on progress, about 20 times in total, because the time to reconnect depends on the machine.
     private async Task CutAsync(Func<int> progress, CancellationToken done)
     {
         const int some = 12;

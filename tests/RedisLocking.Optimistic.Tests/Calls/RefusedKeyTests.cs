@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>The store on servers that refuse a key or a command in the middle of a script.</summary>
+/// <summary>Tests the store on servers that reject a key or a command while a script is running.</summary>
 [Tier.Redis]
 public sealed class RefusedKeyTests
 {
@@ -14,7 +14,7 @@ public sealed class RefusedKeyTests
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         await using var store = Open(redis.ConnectionString);
 
-        // These share script calls. Only those with a number touch an undeclared key.
+        // These transactions share script calls. Only those that use a sequence access an undeclared key.
         await Task.WhenAll(Enumerable.Range(0, 60).Select(number => number % 10 == 9
             ? store.Txn().Then(Op.Next("invoice"), Op.Put("counter", number)).CommitAsync().AsTask()
             : store.Txn().Then(Op.Put("counter", number)).CommitAsync().AsTask()));

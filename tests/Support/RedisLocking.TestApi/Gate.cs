@@ -1,6 +1,6 @@
 namespace RedisLocking.TestApi;
 
-/// <summary>Keeps a handler running until the test has seen what it wants to see.</summary>
+/// <summary>Blocks a handler until the test opens the gate.</summary>
 public sealed class Gate
 {
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);

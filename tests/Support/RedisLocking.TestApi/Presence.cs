@@ -2,10 +2,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.TestApi;
 
-/// <summary>Counts in Redis who is inside, over all servers.</summary>
+/// <summary>Detects concurrent requests across all application instances by using a counter in Redis.</summary>
 internal sealed class Presence(IConnectionMultiplexer redis)
 {
-    /// <summary>Ok to a visitor who was alone, 500 to one who was not.</summary>
+    /// <summary>Returns 200 if no other request was in progress, and 500 otherwise.</summary>
     public async Task<IResult> VisitAsync()
     {
         var database = redis.GetDatabase();

@@ -2,11 +2,11 @@ using RedisLocking;
 using RedisLocking.TestApi;
 using StackExchange.Redis;
 
-// A server of locked endpoints, so that a test can run several of them.
+// Hosts locked endpoints, so that a test can run multiple application instances.
 //   dotnet RedisLocking.TestApi.dll HOST:PORT [unlocked]
-// Unlocked, it has forgotten UseLocking. Writes its address when it listens. Ends with its standard input.
-var redis = await ConnectionMultiplexer.ConnectAsync($"{args[0]},asyncTimeout=60000"); // On a busy machine an answer may take its time.
-await Task.Yield(); // Version 1.2 of the client continues on its own reader, which reading the console would block for good.
+// With "unlocked", UseLocking isn't called. The program prints its address after startup, and exits when its standard input is closed.
+var redis = await ConnectionMultiplexer.ConnectAsync($"{args[0]},asyncTimeout=60000"); // Replies can be slow on a busy machine.
+await Task.Yield(); // Client version 1.2 runs continuations on its reader thread, which reading the console would block forever.
 var builder = WebApplication.CreateBuilder();
 builder.Logging.ClearProviders();
 builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -31,5 +31,5 @@ await app.StartAsync();
 Console.WriteLine(app.Urls.Single());
 while (await Console.In.ReadLineAsync() is not null)
 {
-    // Nothing is asked for here but to end.
+    // Ignore the input. The loop only waits for it to be closed.
 }

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using Garnet;
 
-// Garnet servers, for machines with neither redis-server nor Docker. Each line of the input is "start PORT" or "stop PORT", and its
-// answer is an empty line or an error. The program runs until its input ends.
+// Hosts Garnet servers on machines that have neither redis-server nor Docker. Each input line is "start PORT" or "stop PORT". The response is an
+// empty line or an error message. The program exits when its input is closed.
 var servers = new Dictionary<string, GarnetServer>();
 while (Console.ReadLine()?.Split(' ') is [var command, var port])
 {

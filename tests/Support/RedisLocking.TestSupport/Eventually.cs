@@ -2,16 +2,16 @@ using System.Diagnostics;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Waits for what another thread, process or server is about to do, and says what did not happen.</summary>
+/// <summary>Polls for a condition that another thread, process, or server is expected to make true.</summary>
 public static class Eventually
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Returns when the condition holds.</summary>
-    /// <param name="condition">What to wait for; asked every 10 ms.</param>
-    /// <param name="expectation">The rest of the sentence "It was not so after 30 s that …".</param>
-    /// <param name="within">How long to wait at most. Default: 30 s.</param>
-    /// <exception cref="TimeoutException">The condition did not come to hold.</exception>
+    /// <summary>Waits until the condition is true.</summary>
+    /// <param name="condition">The condition, which is checked every 10 ms.</param>
+    /// <param name="expectation">A description of the condition, for the exception message.</param>
+    /// <param name="within">The maximum wait time. The default is 30 seconds.</param>
+    /// <exception cref="TimeoutException">The condition didn't become true in time.</exception>
     public static Task BecomesTrueAsync(Func<bool> condition, string expectation, TimeSpan? within = null) =>
         BecomesTrueAsync(() => Task.FromResult(condition()), expectation, within);
 
@@ -23,7 +23,7 @@ public static class Eventually
         while (!await condition())
         {
             if (waited.Elapsed > limit)
-                throw new TimeoutException($"It was not so after {limit.TotalSeconds} s that {expectation}.");
+                throw new TimeoutException($"Timed out after {limit.TotalSeconds} s. Expected condition: {expectation}.");
 
             await Task.Delay(10);
         }

@@ -1,12 +1,12 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>An async flow beside the test's own, which holds a lease. The test decides when it continues.</summary>
+/// <summary>Represents a separate async flow that holds a lease. The test controls when code runs in that flow.</summary>
 public sealed class HoldingFlow<TLease>(TLease lease, ExecutionContext context) : IAsyncDisposable
     where TLease : IAsyncDisposable
 {
     public TLease Lease => lease;
 
-    /// <summary>Makes a call in this flow.</summary>
+    /// <summary>Starts a call in this async flow.</summary>
     public Task<T> Start<T>(Func<ValueTask<T>> call)
     {
         Task<T>? started = null;

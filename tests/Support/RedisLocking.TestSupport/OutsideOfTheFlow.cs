@@ -1,9 +1,9 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Runs something as another caller would: in a flow that is not under the leases of this one.</summary>
+/// <summary>Simulates another caller by running code in an async flow that doesn't inherit the current leases.</summary>
 public static class OutsideOfTheFlow
 {
-    /// <summary>Runs it on the thread pool, without what flows with <c>async</c> code.</summary>
+    /// <summary>Runs the operation on the thread pool without flowing the execution context.</summary>
     public static Task<T> RunAsync<T>(Func<Task<T>> ask)
     {
         using (ExecutionContext.SuppressFlow())

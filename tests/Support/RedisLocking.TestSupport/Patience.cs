@@ -1,18 +1,18 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>How long a test waits for what must happen, before it fails instead of hanging.</summary>
+/// <summary>Provides timeouts that make a test fail instead of hanging.</summary>
 public static class Patience
 {
-    /// <summary>The limit for work that takes longer on a slower machine, such as the start of a server. It only detects a hang.</summary>
+    /// <summary>The timeout for work that takes longer on a slower machine, such as starting a server. It only detects a hang.</summary>
     public static readonly TimeSpan ForWork = TimeSpan.FromMinutes(5);
 
-    /// <summary>The deadline for calls to a server that runs. On a busy machine, the first call of a provider can outlast the default.</summary>
+    /// <summary>The deadline for calls to a running server. On a busy machine, a provider's first call can exceed the default deadline.</summary>
     public static readonly TimeSpan ForCall = TimeSpan.FromSeconds(20);
 
-    // The limit for one event. It must stay below the long TTLs and waits of the tests, or an expiry could pass for a release.
+    // The timeout for one event. It must be shorter than the long TTLs and waits in the tests, or an expiration could be mistaken for a release.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    /// <summary>Waits for the task, a minute at most.</summary>
+    /// <summary>Waits up to one minute for the task to complete.</summary>
     public static Task WithPatience(this Task task) => task.WaitAsync(Limit);
 
     /// <inheritdoc cref="WithPatience(Task)"/>
@@ -21,7 +21,7 @@ public static class Patience
     /// <inheritdoc cref="WithPatience(Task)"/>
     public static Task<T> WithPatience<T>(this ValueTask<T> task) => task.AsTask().WaitAsync(Limit);
 
-    /// <summary>Returns when the token is cancelled, a minute later at most with an error.</summary>
+    /// <summary>Waits until the cancellation token is canceled, and throws <see cref="TimeoutException"/> after one minute.</summary>
     public static async Task CancelledAsync(this CancellationToken token)
     {
         var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

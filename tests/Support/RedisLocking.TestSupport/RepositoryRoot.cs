@@ -1,12 +1,12 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Where this repository lies, for tests that read its files: source paths say nothing in a deterministic build.</summary>
+/// <summary>Locates the repository for tests that read its files. Source paths can't be used, because deterministic builds remap them.</summary>
 public static class RepositoryRoot
 {
-    /// <summary>The folder of RedisLocking.sln.</summary>
+    /// <summary>Gets the folder that contains RedisLocking.sln.</summary>
     public static string Path { get; } = Find();
 
-    /// <summary>A file as text, its lines ended by LF; the path is relative to the root.</summary>
+    /// <summary>Reads a file, relative to the repository root, and normalizes its line endings to LF.</summary>
     public static string Read(string path) => File.ReadAllText(System.IO.Path.Combine(Path, path)).ReplaceLineEndings("\n");
 
     private static string Find()
@@ -17,6 +17,6 @@ public static class RepositoryRoot
                 return folder.FullName;
         }
 
-        throw new InvalidOperationException($"No folder above {AppContext.BaseDirectory} holds RedisLocking.sln.");
+        throw new InvalidOperationException($"No folder above {AppContext.BaseDirectory} contains RedisLocking.sln.");
     }
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.TestWorker;
 
-/// <summary>A lock by the word for its kind: mutex, read, write, or semaphore:N.</summary>
+/// <summary>Creates a lock from the name of its type: mutex, read, write, or semaphore:N.</summary>
 internal static class Kinds
 {
     public static IDistributedLock Of(ILockProvider locks, string kind, string name, TimeSpan ttl) => Of(locks, kind, name, new LeaseOptions { Ttl = ttl });
@@ -13,6 +13,6 @@ internal static class Kinds
         ["read"] => locks.ReadLock(name, options),
         ["write"] => locks.WriteLock(name, options),
         ["semaphore", var permits] => locks.Semaphore(name, int.Parse(permits, CultureInfo.InvariantCulture), options),
-        _ => throw new InvalidOperationException($"'{kind}' is no kind of lock."),
+        _ => throw new InvalidOperationException($"'{kind}' is not a valid lock type."),
     };
 }

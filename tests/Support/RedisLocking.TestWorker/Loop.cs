@@ -3,11 +3,13 @@ using System.Globalization;
 namespace RedisLocking.TestWorker;
 
 /// <summary>
-/// Tasks that take locks over and over, as a seed has it, and write what they held: <c>began ID KIND TOKEN ASKED FROM</c>, then
-/// <c>ended ID UNTIL</c>, or <c>lost ID</c>; and <c>looped</c> when all of them are through. The times are of the one monotonic
-/// clock that all processes of a machine have, and lie within the lease: FROM was read after it was granted, UNTIL before it
-/// was given back, when it was looked at once more.
+/// Runs tasks that repeatedly acquire locks based on a seed. Each lease prints <c>began ID KIND TOKEN ASKED FROM</c>, followed by <c>ended ID
+/// UNTIL</c> or <c>lost ID</c>. When all tasks have completed, <c>looped</c> is printed.
 /// </summary>
+/// <remarks>
+/// Timestamps come from the monotonic clock that all processes on a machine share. FROM and UNTIL are within the lease: FROM is read after the
+/// acquisition, and UNTIL is read before the final check of the lease.
+/// </remarks>
 internal sealed class Loop(RedisLockProvider locks, Action<string> write, TimeSpan hold, TimeSpan ttl)
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
@@ -16,10 +18,11 @@ internal sealed class Loop(RedisLockProvider locks, Action<string> write, TimeSp
 
     private static long Now => TimeProvider.System.GetTimestamp();
 
-    /// <param name="what">rw:NAME, semaphore:NAME:N, or allof:A:B, which odd tasks take as B and A.</param>
-    /// <param name="seed">Of the first task's choices.</param>
-    /// <param name="tasks">How many run at once.</param>
-    /// <param name="length">For how long they begin anew.</param>
+    /// <summary>Runs the tasks.</summary>
+    /// <param name="what">The locks to acquire: rw:NAME, semaphore:NAME:N, or allof:A:B. Odd-numbered tasks specify B before A.</param>
+    /// <param name="seed">The random seed of the first task.</param>
+    /// <param name="tasks">The number of concurrent tasks.</param>
+    /// <param name="length">How long the tasks keep starting new iterations.</param>
     public async Task RunAsync(string what, int seed, int tasks, TimeSpan length)
     {
         var began = Now;
@@ -48,12 +51,12 @@ internal sealed class Loop(RedisLockProvider locks, Action<string> write, TimeSp
                     await HoldAsync("both", task % 2 == 0 ? locks.AllOf(first, last) : locks.AllOf(last, first), random);
                     break;
                 default:
-                    throw new InvalidOperationException($"'{string.Join(':', what)}' is nothing to loop over.");
+                    throw new InvalidOperationException($"'{string.Join(':', what)}' is not a valid loop target.");
             }
         }
         catch (LockLostException)
         {
-            // A machine that stood still for a TTL: what was held is written as lost.
+            // The machine stalled for longer than the TTL. The lease has been reported as lost.
         }
         catch (Exception failure)
         {

@@ -8,17 +8,17 @@ using RedisLocking.TestWorker.Migration;
 using RedisLocking.TestWorker.Starvation;
 using StackExchange.Redis;
 
-// A process that takes locks as it is told, so that a test can stop and kill one that is not its own.
+// Acquires locks on command, so that a test can pause or kill a lock holder in another process.
 //   dotnet RedisLocking.TestWorker.dll HOST:PORT [POSTGRES]
-// Reads a command a line: acquire NAME WAIT_MS TTL_MS [KIND [TIMES]], session TTL_MS, for which the KIND session acquires then, register USER fenced|unfenced, release,
+// Reads one command per line: acquire NAME WAIT_MS TTL_MS [KIND [TIMES]], session TTL_MS (used by the KIND "session"), register USER fenced|unfenced, release,
 // loop WHAT SEED TASKS LENGTH_MS HOLD_MS TTL_MS (see Loop.cs), elect NAME VALUE LIST TTL_MS, resign TOKEN, exit. Writes a line for
-// whatever happens: ready, opened, granted TOKEN, refused, unavailable, lost, released true|false; and of a registration: looked, upon
-// which it waits for a line before it writes, then registered, found, or stale; of an election: leads TOKEN, resigned true|false. Ends with its standard input.
+// whatever happens: ready, opened, granted TOKEN, refused, unavailable, lost, released true|false; for a registration: looked, upon
+// which it waits for a line before it writes, then registered, found, or stale; for an election: leads TOKEN, resigned true|false. Exits when its standard input is closed.
 // With "starved" as the second argument it blocks its thread pool while it holds locks: see Starvation/StarvedHolder.cs.
-// With "migrate" as the second argument it takes locks during a migration: see Migration/MigratingWorker.cs.
+// With "migrate" as the second argument it acquires locks during a migration: see Migration/MigratingWorker.cs.
 // With "job" as the second argument it runs a job each second: see Jobs/JobWorker.cs.
 // With "blocking" as the second argument it calls the adapters on every thread of its pool: see Migration/BlockingCallers.cs.
-// With "campaign" as the second argument it is one of a fault campaign's, which takes no commands: see Campaign/CampaignOptions.cs.
+// With "campaign" as the second argument it runs as a fault campaign worker with different commands: see Campaign/CampaignOptions.cs.
 if (args is [var redis, "campaign", .. var campaign])
 {
     await CampaignWorker.RunAsync(CampaignOptions.Parse(redis, campaign));
@@ -55,7 +55,7 @@ if (args is [var server, "starved", var client, var leaseTtl, var blocked])
     return;
 }
 
-// On a busy machine a process that has just started may need many times the usual deadline for its first call.
+// On a busy machine, the first call of a new process can take much longer than the default deadline.
 await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = args[0], OperationDeadline = TimeSpan.FromSeconds(30) });
 await locks.Mutex("warm-up:" + Environment.ProcessId.ToString(CultureInfo.InvariantCulture)).RunAsync((_, _) => Task.CompletedTask);
 var worker = new Worker(Console.Out);
@@ -103,11 +103,11 @@ while (await Console.In.ReadLineAsync() is { } line)
         case ["exit"]:
             return;
         default:
-            throw new InvalidOperationException($"'{line}' is no command.");
+            throw new InvalidOperationException($"'{line}' is not a valid command.");
     }
 }
 
-// Between the last look at the clock and the write is where no holder can see that it lost.
+// Pause between the last lease check and the write, where a holder can't detect that it lost the lock.
 void AfterTheLook()
 {
     worker.Write("looked");

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace RedisLocking.TestWorker;
 
-/// <summary>Registers a user, with points, in tables that have no unique constraint: only the lock, or the fence, prevents a double.</summary>
+/// <summary>Registers a user and awards points in tables without unique constraints, so only the lock or the fence prevents duplicates.</summary>
 internal sealed class Registration(string database, ILockLease lease, Action afterTheLook)
 {
     public async Task<string> RunAsync(string user, bool fenced)

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestWorker;
 
-/// <summary>A lease whose holder is held up right after it has looked at the clock.</summary>
+/// <summary>Wraps a lease to simulate a holder that is delayed immediately after it checks the lease.</summary>
 internal sealed class SlowLease(ILockLease lease, Action afterTheLook) : ILockLease
 {
     public LockName Name => lease.Name;

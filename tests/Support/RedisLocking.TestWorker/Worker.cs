@@ -2,21 +2,21 @@ using System.Collections.Concurrent;
 
 namespace RedisLocking.TestWorker;
 
-/// <summary>Takes locks, and says what becomes of them.</summary>
+/// <summary>Acquires locks and reports the results.</summary>
 internal sealed class Worker(TextWriter output)
 {
     private readonly ConcurrentQueue<ILockLease> _leases = [];
 
-    /// <summary>What it took first of what it holds.</summary>
+    /// <summary>Gets the oldest lease that hasn't been released.</summary>
     public ILockLease Lease => _leases.TryPeek(out var lease) ? lease : throw new InvalidOperationException("Nothing is held.");
 
-    /// <summary>Asks for the lock and does not wait for the answer, which is written when it is there.</summary>
+    /// <summary>Starts an acquisition in the background. The result is printed when it's available.</summary>
     public void Acquire(IDistributedLock one, TimeSpan wait) => _ = TakeAsync(() => one.TryAcquireAsync(wait));
 
-    /// <summary>The same of the leadership of an election, for as long as it takes.</summary>
+    /// <summary>Starts a campaign for leadership in the background, without a timeout.</summary>
     public void Campaign(IElection election, string value) => _ = TakeAsync(async () => await election.CampaignAsync(value));
 
-    /// <summary>Releases all that it holds now.</summary>
+    /// <summary>Releases all current leases.</summary>
     public async Task ReleaseAsync()
     {
         if (_leases.IsEmpty)
@@ -27,7 +27,7 @@ internal sealed class Worker(TextWriter output)
 
     public void Write(string line)
     {
-        // The test reads lines, and must not wait for one that stands in a buffer.
+        // Flush each line, because the test is waiting to read it.
         lock (output)
         {
             output.WriteLine(line);
@@ -55,7 +55,7 @@ internal sealed class Worker(TextWriter output)
         }
         catch (LockLostException)
         {
-            Write("lost"); // The session for which it was asked.
+            Write("lost"); // The session was lost during the acquisition.
         }
     }
 }

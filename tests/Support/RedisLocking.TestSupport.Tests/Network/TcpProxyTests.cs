@@ -39,7 +39,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         var watch = Stopwatch.StartNew();
         await client.SendAsync("PING");
 
-        // Timers count whole milliseconds and may fire in the last of them.
+        // Timers have a resolution of one millisecond and can fire up to one millisecond early.
         watch.Elapsed.ShouldBeGreaterThan(TimeSpan.FromMilliseconds(290));
     }
 

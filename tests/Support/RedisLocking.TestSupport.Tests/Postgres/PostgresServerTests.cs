@@ -28,7 +28,7 @@ public sealed class PostgresServerTests
         }
     }
 
-    /// <summary>What the server says to a request for TLS: that it has none.</summary>
+    /// <summary>Sends an SSL request and returns the server's response, which is <c>N</c> because TLS is disabled.</summary>
     private static async Task<char> AnswerAsync(int port)
     {
         using var client = new TcpClient();

@@ -119,7 +119,7 @@ public sealed class RedisServerTests
     }
 
     [Fact]
-    [Tier.System] // In the lower tiers, a container keeps its files to itself.
+    [Tier.System] // In the lower tiers, the files of a container aren't visible on the host.
     public async Task A_disposed_server_leaves_no_files_and_may_be_disposed_again()
     {
         var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true });
@@ -163,7 +163,7 @@ public sealed class RedisServerTests
         }
         catch (ArgumentException)
         {
-            return false; // No process has this id.
+            return false; // No process has this ID.
         }
     }
 }

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RedisLocking.TestSupport.Tests.Vendors;
 
-/// <summary>Each rule refuses what it must, and nothing else.</summary>
+/// <summary>Verifies that each vendor rule rejects only the commands that it's meant to reject.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class VendorRuleTests
 {
@@ -41,7 +41,7 @@ public sealed class VendorRuleTests
     [InlineData("\n\nreturn nothing.field")]
     public async Task A_wrapped_script_has_its_own_hash_and_line_numbers(string script)
     {
-#pragma warning disable CA5350 // Redis names cached scripts by their SHA-1.
+#pragma warning disable CA5350 // Redis identifies cached scripts by their SHA-1.
         var hash = Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(script)));
 #pragma warning restore CA5350
         await using var vendor = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"));

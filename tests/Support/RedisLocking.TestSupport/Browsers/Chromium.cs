@@ -3,12 +3,12 @@ using Microsoft.Playwright;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// The Chromium of this machine; Playwright's own is not downloaded. Compiled into the projects that use Playwright, because
-/// its driver of some hundred megabytes would otherwise lie beside all tests.
+/// Runs the locally installed Chromium instead of downloading Playwright's build. Only the projects that use Playwright compile this file, because
+/// its driver would add hundreds of megabytes to the output of every test project.
 /// </summary>
 internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncDisposable
 {
-    // The headless shell comes first, because the whole browser needs several times its CPU time for each new profile.
+    // The headless shell is preferred, because the full browser uses much more CPU time for each new profile.
     private static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
     public IBrowser Browser => browser;
@@ -28,7 +28,7 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     public static Task<IBrowser> LaunchAsync(IPlaywright playwright) => playwright.Chromium.LaunchAsync(new()
     {
         ExecutablePath = Find(),
-        Args = Environment.IsPrivilegedProcess ? ["--no-sandbox", "--disable-dev-shm-usage"] : ["--disable-dev-shm-usage"], // Its sandbox refuses to start as root.
+        Args = Environment.IsPrivilegedProcess ? ["--no-sandbox", "--disable-dev-shm-usage"] : ["--disable-dev-shm-usage"],
         Timeout = 120_000,
     });
 

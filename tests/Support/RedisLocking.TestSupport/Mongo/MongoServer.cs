@@ -3,8 +3,8 @@ using MongoDB.Driver;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A private MongoDB on a loopback port, with data that is deleted with it.</summary>
-/// <remarks>The projects that use it compile this file, so that the other tests do not get MongoDB's driver.</remarks>
+/// <summary>Runs a dedicated MongoDB server on a loopback port. Disposing it deletes its data.</summary>
+/// <remarks>Only the projects that use MongoDB compile this file, so other tests don't depend on the driver.</remarks>
 internal sealed class MongoServer : IAsyncDisposable
 {
     private readonly string _program = FindProgram();
@@ -19,11 +19,11 @@ internal sealed class MongoServer : IAsyncDisposable
 
     public string ConnectionString => $"mongodb://127.0.0.1:{Port}/?directConnection=true";
 
-    /// <summary>Starts a server without transactions.</summary>
+    /// <summary>Starts a standalone server, which doesn't support transactions.</summary>
     public static Task<MongoServer> StartStandaloneAsync() => StartAsync(static server => server.ListenAsync([]));
 
-    /// <summary>Starts a replica set of one member, which is its primary when this returns.</summary>
-    /// <param name="checksUsers">Whether clients need a user. The first one can be created without.</param>
+    /// <summary>Starts a single-member replica set and waits until the member is the primary.</summary>
+    /// <param name="checksUsers">Whether clients must authenticate. The first user can be created without authentication.</param>
     public static Task<MongoServer> StartReplicaSetAsync(bool checksUsers = false) => StartAsync(async server =>
     {
         await server.ListenAsync(["--replSet", "tests", .. checksUsers ? ["--keyFile", server.WriteKeyFile()] : Array.Empty<string>()]);
@@ -66,14 +66,14 @@ internal sealed class MongoServer : IAsyncDisposable
                 _program, "--dbpath", ".", "--bind_ip", "127.0.0.1", "--port", $"{Port}", "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25",
                 "--setParameter", "diagnosticDataCollectionEnabled=false", "--setParameter", "ttlMonitorSleepSecs=1",
 
-                // A test must fail if only this limit ends the transaction of a paused holder.
+                // Set a high limit, so that a test fails if only this limit would abort the transaction of a paused lock holder.
                 "--setParameter", "transactionLifetimeLimitSeconds=3600",
                 .. options,
             ]);
         await Eventually.BecomesTrueAsync(
             () => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", Patience.ForWork);
         if (process.HasExited)
-            throw new InvalidOperationException($"MongoDB ended while it started; its log:{Environment.NewLine}{process.Log}");
+            throw new InvalidOperationException($"MongoDB exited during startup. Log:{Environment.NewLine}{process.Log}");
     }
 
     private async Task InitiateAsync()

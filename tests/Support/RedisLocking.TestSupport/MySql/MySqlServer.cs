@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A private MariaDB or MySQL on a loopback port, whose data is deleted with it. It is the one that comes first on the PATH.</summary>
+/// <summary>Runs a dedicated MariaDB or MySQL server, whichever is first in PATH, on a loopback port. Disposing it deletes its data.</summary>
 public sealed class MySqlServer : IAsyncDisposable
 {
     private readonly string _program = FindProgram();
@@ -13,17 +13,17 @@ public sealed class MySqlServer : IAsyncDisposable
     {
     }
 
-    /// <summary>The port.</summary>
+    /// <summary>Gets the port that the server listens on.</summary>
     public int Port { get; private set; }
 
-    /// <summary>Whether it is MariaDB. Its <c>mysqld</c> is a link to <c>mariadbd</c>.</summary>
+    /// <summary>Gets a value indicating whether the server is MariaDB, whose <c>mysqld</c> is a link to <c>mariadbd</c>.</summary>
     public bool IsMariaDb => (File.ResolveLinkTarget(_program, returnFinalTarget: true)?.Name ?? Path.GetFileName(_program)) == "mariadbd";
 
-    /// <summary>The server and its administrator, without a database, for MySqlConnector and MySql.Data.</summary>
+    /// <summary>Gets an administrator connection string, without a database, for MySqlConnector and MySql.Data.</summary>
     public string ConnectionString => $"Server=127.0.0.1;Port={Port.ToString(CultureInfo.InvariantCulture)};User ID=root;SslMode=Disabled;AllowPublicKeyRetrieval=true";
 
-    /// <summary>Starts a server. It takes connections when this returns.</summary>
-    /// <exception cref="InvalidOperationException">There is no such program, or it did not start: the message says why.</exception>
+    /// <summary>Starts a server and waits until it accepts connections.</summary>
+    /// <exception cref="InvalidOperationException">The server isn't installed or failed to start.</exception>
     public static async Task<MySqlServer> StartAsync()
     {
         var server = new MySqlServer();
@@ -41,7 +41,7 @@ public sealed class MySqlServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the server and deletes what it stored.</summary>
+    /// <summary>Stops the server and deletes its data.</summary>
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
@@ -58,7 +58,7 @@ public sealed class MySqlServer : IAsyncDisposable
                 "'apt-get install mariadb-server-core' on Debian and Ubuntu, 'brew install mariadb' on macOS; or run 'tests/run.sh install'.");
     }
 
-    // MariaDB starts in an empty folder if it checks no permissions.
+    // MariaDB needs no initialization, because it can start with an empty directory when permission checks are disabled.
     private async Task InitializeAsync()
     {
         Directory.CreateDirectory(Path.Combine(_directory, "data"));
@@ -92,7 +92,7 @@ public sealed class MySqlServer : IAsyncDisposable
         }
     }
 
-    // Nothing of it outlives the test run, so nothing waits for a disk.
+    // The data is discarded after the test run, so disk synchronization is disabled.
     private IEnumerable<string> Settings() =>
     [
         "--no-defaults", $"--user={Environment.UserName}", $"--datadir={_directory}/data", $"--tmpdir={_directory}", $"--socket={_directory}/socket", "--bind-address=127.0.0.1",

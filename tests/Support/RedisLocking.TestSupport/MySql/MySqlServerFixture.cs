@@ -1,4 +1,4 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A MariaDB or MySQL that tests share. Each test has a database of its own.</summary>
+/// <summary>Provides a shared MariaDB or MySQL server. Each test uses a separate database.</summary>
 public sealed class MySqlServerFixture() : SharedServerFixture<MySqlServer>(MySqlServer.StartAsync);

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Changes the text of scripts on their way to a server, and translates between the client's hashes and the server's.</summary>
+/// <summary>Rewrites scripts before they reach the server, and maps between the original and rewritten script hashes.</summary>
 internal sealed class ChangedScripts(Func<string, string> change)
 {
     private readonly ConcurrentDictionary<string, string> _texts = [];
@@ -13,7 +13,7 @@ internal sealed class ChangedScripts(Func<string, string> change)
 
     public bool IsEmpty => _serverHashes.IsEmpty;
 
-    /// <summary>The request with the changed script or its hash. Other requests stay as they are.</summary>
+    /// <summary>Returns the request with its script or script hash replaced. Other requests are returned unchanged.</summary>
     public string[] Rewrite(string[] words) => words.Length < 2 ? words : words[0].ToUpperInvariant() switch
     {
         "EVAL" or "EVAL_RO" => [words[0], Change(words[1]), .. words[2..]],
@@ -34,7 +34,8 @@ internal sealed class ChangedScripts(Func<string, string> change)
         var changed = change(script);
         if (changed != script)
         {
-            var (clientHash, serverHash) = (Hash(script), Hash(changed));
+            var clientHash = Hash(script);
+            var serverHash = Hash(changed);
             _clientHashes[serverHash] = clientHash;
             _serverHashes[clientHash] = serverHash;
         }
@@ -42,7 +43,7 @@ internal sealed class ChangedScripts(Func<string, string> change)
         return changed;
     }
 
-#pragma warning disable CA5350 // Redis names cached scripts by their SHA-1.
+#pragma warning disable CA5350 // Redis identifies cached scripts by their SHA-1.
     private static string Hash(string script) => Convert.ToHexStringLower(SHA1.HashData(Encoding.Latin1.GetBytes(script)));
 #pragma warning restore CA5350
 }

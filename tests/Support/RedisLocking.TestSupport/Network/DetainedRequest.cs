@@ -1,22 +1,22 @@
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// A request that the network keeps although its connection is gone, as it may keep a packet that it retransmits: the
-/// server will read and run it, later than anything that its client sent since.
+/// Represents a request that is delayed after its connection is closed, like a retransmitted packet. The server runs it after the requests that the
+/// client has sent in the meantime.
 /// </summary>
 public sealed class DetainedRequest
 {
     private readonly TaskCompletionSource _caught = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _delivery = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Ends when the request was caught and its client has lost the connection.</summary>
+    /// <summary>Gets a task that completes when the request has been intercepted and the client is disconnected.</summary>
     public Task Caught => _caught.Task;
 
     internal Task Delivery => _delivery.Task;
 
     internal Task Delivered { get; set; } = Task.CompletedTask;
 
-    /// <summary>Lets the request arrive; the server has run it when this ends.</summary>
+    /// <summary>Delivers the request and waits until the server has run it.</summary>
     public async Task DeliverAsync()
     {
         _delivery.TrySetResult();

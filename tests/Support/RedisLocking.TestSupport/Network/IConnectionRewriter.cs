@@ -1,11 +1,11 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Changes what one connection through a <see cref="TcpProxy"/> carries. The two directions are called at the same time.</summary>
+/// <summary>Rewrites the traffic of one <see cref="TcpProxy"/> connection. The two methods can be called concurrently.</summary>
 internal interface IConnectionRewriter
 {
-    /// <summary>Gets one whole request, and returns what the server gets instead.</summary>
+    /// <summary>Returns the bytes to send to the server in place of one complete request.</summary>
     byte[] RewriteRequest(byte[] request);
 
-    /// <summary>Gets the next bytes from the server, and returns what the client gets now.</summary>
+    /// <summary>Returns the bytes to send to the client in place of the bytes just received from the server.</summary>
     ReadOnlyMemory<byte> RewriteReplies(ReadOnlyMemory<byte> bytes) => bytes;
 }

@@ -1,7 +1,7 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Lets any server look like one that has <c>DELEX</c>, <c>DELIFEQ</c> or neither, and counts the calls.</summary>
-/// <param name="command">The command that the server has at first, or null.</param>
+/// <summary>Simulates a server that supports <c>DELEX</c>, <c>DELIFEQ</c>, or neither, and counts the calls.</summary>
+/// <param name="command">The initially supported command, or null.</param>
 public sealed class ImitatedDelete(string? command) : IConnectionRewriter
 {
     private const string Delete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
@@ -9,16 +9,16 @@ public sealed class ImitatedDelete(string? command) : IConnectionRewriter
     private int _calls;
     private int _questions;
 
-    /// <summary>The command that the server has now.</summary>
+    /// <summary>Gets or sets the supported command.</summary>
     public string? Command { get; set; } = command;
 
-    /// <summary>The error that each call of the command gets, although <c>COMMAND INFO</c> describes it.</summary>
+    /// <summary>Gets or sets the error that the command returns even though <c>COMMAND INFO</c> lists it.</summary>
     public string? Error { get; set; }
 
-    /// <summary>How often either command was sent.</summary>
+    /// <summary>Gets the number of <c>DELEX</c> and <c>DELIFEQ</c> calls.</summary>
     public int Calls => Volatile.Read(ref _calls);
 
-    /// <summary>How often <c>COMMAND INFO</c> was sent.</summary>
+    /// <summary>Gets the number of <c>COMMAND INFO</c> calls.</summary>
     public int Questions => Volatile.Read(ref _questions);
 
     byte[] IConnectionRewriter.RewriteRequest(byte[] request)
@@ -40,7 +40,8 @@ public sealed class ImitatedDelete(string? command) : IConnectionRewriter
     private byte[] Answer(string name, string key, string value)
     {
         Interlocked.Increment(ref _calls);
-        return (name == Command ? Error : $"ERR unknown command '{name}'") is { } error
+        var error = name == Command ? Error : $"ERR unknown command '{name}'";
+        return error is not null
             ? RespRequest.Format("EVAL", "return { err = ARGV[1] }", "0", error)
             : RespRequest.Format("EVAL", Delete, "1", key, value);
     }

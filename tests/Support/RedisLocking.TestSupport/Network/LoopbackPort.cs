@@ -4,20 +4,20 @@ using System.Net.Sockets;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// Picks ports to listen on. A process of tests has a block of ports to itself and goes through it in order: a port whose server was
-/// stopped, or whose proxy refuses connections, is nobody else's for a long time. Another test's server there would answer in its place.
+/// Selects ports to listen on. Each test process reserves a block of ports and uses them in order, so a port isn't reused soon after its server stops
+/// or its proxy refuses connections. Otherwise, another test's server could respond on that port.
 /// </summary>
 internal static class LoopbackPort
 {
-    // Below the range that systems hand out for outgoing connections (from 32768 on Linux). A client that reconnects to a
-    // stopped server's port could otherwise be given that very port to connect from, and would then talk to itself.
-    // A node of a Cluster also listens 10,000 above its port, which must be below that range too, and in no block.
+    // The blocks are below the ephemeral port range, which starts at 32768 on Linux. Otherwise, a client that reconnects to a stopped server could be
+    // assigned that server's port and connect to itself. A cluster node also listens on its port plus 10,000, which must be below the ephemeral range
+    // and outside all blocks.
     private const int First = 12_000, Blocks = 10, BlockSize = 1_000;
 
     private static readonly Lock Gate = new();
     private static readonly int Block = Random.Shared.Next(Blocks);
 
-    // Held until the process ends; null where more processes run than there are blocks.
+    // The socket that reserves the block until the process exits, or null if there are more processes than blocks.
     private static readonly Socket? Claim = TryClaim(ref Block);
     private static int _next;
 
@@ -33,10 +33,11 @@ internal static class LoopbackPort
             }
         }
 
-        throw new InvalidOperationException($"None of {BlockSize} loopback ports from {First + (Block * BlockSize)} on is free ({(Claim is null ? "other processes use them too" : "they are this process's")}).");
+        var usage = Claim is null ? "shared with other processes" : "reserved for this process";
+        throw new InvalidOperationException($"All {BlockSize} loopback ports starting at {First + (Block * BlockSize)} are in use. The block is {usage}.");
     }
 
-    // Who has bound the first port of a block for datagrams, which nobody here sends, has the block.
+    // A process reserves a block by binding its first port for UDP, which the tests don't otherwise use.
     private static Socket? TryClaim(ref int block)
     {
         for (var attempt = 0; attempt < Blocks; attempt++, block = (block + 1) % Blocks)
@@ -48,7 +49,7 @@ internal static class LoopbackPort
         return null;
     }
 
-    // Bound and not listening, so that a copy of the probe in a child that is being started is in nobody's way.
+    // The probe doesn't listen, so a copy of the socket that a starting child process inherits doesn't block the port.
     private static bool IsFree(int port)
     {
         using var probe = TryBind(port, SocketType.Stream, ProtocolType.Tcp);

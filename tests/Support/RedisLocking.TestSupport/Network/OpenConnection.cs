@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>The faults of a single connection through a <see cref="TcpProxy"/>. They do nothing once the connection has ended.</summary>
+/// <summary>Injects faults into a single <see cref="TcpProxy"/> connection. The methods have no effect after the connection is closed.</summary>
 public sealed class OpenConnection
 {
     private readonly TcpProxy _proxy;
@@ -8,16 +8,16 @@ public sealed class OpenConnection
 
     internal OpenConnection(TcpProxy proxy, ProxiedConnection connection) => (_proxy, _connection) = (proxy, connection);
 
-    /// <summary>Holds back what the client sends.</summary>
+    /// <summary>Holds requests from the client instead of forwarding them.</summary>
     public void HoldRequests() => _connection.Requests.Close();
 
-    /// <summary>Lets held requests and all later ones pass.</summary>
+    /// <summary>Forwards the held requests and all subsequent requests.</summary>
     public void PassRequests() => _connection.Requests.Open();
 
-    /// <summary>Holds back what the server answers, until the connection is dropped. Commands still run.</summary>
+    /// <summary>Holds replies from the server until the connection is dropped. Commands still run.</summary>
     public void HoldReplies() => _connection.Replies.Close();
 
-    /// <summary>Ends the connection for the client. Its held requests still reach the server after <see cref="PassRequests"/>.</summary>
+    /// <summary>Disconnects the client. Its held requests still reach the server after <see cref="PassRequests"/> is called.</summary>
     public void CutClient() => _connection.CutClient();
 
     /// <summary>Resets the connection on both sides. Held bytes are lost.</summary>

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// One connection through a <see cref="TcpProxy"/>. It lives until the server closes its side: when the client is gone,
-/// the server still reads, and runs, everything that was sent before.
+/// Represents one <see cref="TcpProxy"/> connection. It remains open until the server closes its side, so the server still runs everything that a
+/// client sent before disconnecting.
 /// </summary>
 internal sealed class ProxiedConnection : IDisposable
 {
@@ -46,19 +46,19 @@ internal sealed class ProxiedConnection : IDisposable
         _cutBy?.SetDone();
     }
 
-    /// <summary>Resets the connection on both sides, as a host that goes away does.</summary>
+    /// <summary>Resets the connection on both sides, which simulates a host failure.</summary>
     public void Drop()
     {
-        // Closing with no time to linger sends a reset in place of an orderly end.
+        // A linger timeout of zero sends a TCP reset instead of closing the connection gracefully.
         _client.Close(timeout: 0);
         _server.Close(timeout: 0);
         _dropped.Cancel();
     }
 
-    /// <summary>Carries nothing more, until it is dropped.</summary>
+    /// <summary>Stops forwarding traffic until the connection is dropped.</summary>
     public void Freeze() => _traffic.Close();
 
-    /// <summary>Ends the connection for the client only. Unlike closing, a shutdown keeps the bytes that were not read yet.</summary>
+    /// <summary>Disconnects only the client. Unlike closing the socket, shutting it down preserves unread bytes.</summary>
     public void CutClient()
     {
         _isClientCut = true;
@@ -68,7 +68,7 @@ internal sealed class ProxiedConnection : IDisposable
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
         {
-            // The connection has already ended.
+            // The connection is already closed.
         }
     }
 
@@ -122,11 +122,11 @@ internal sealed class ProxiedConnection : IDisposable
         }
         catch (SocketException)
         {
-            return 0; // A client that reset its connection will send no more than one that closed it.
+            return 0; // Treat a connection reset like a graceful close.
         }
     }
 
-    // How many bytes to forward: all of them, or those up to the end of a request that springs the trap. Collects the requests that they complete.
+    // Returns the number of bytes to forward, and adds the complete requests to the list. Stops after a request that triggers the trap.
     private int TakeUntilTrapped(RequestFramer framer, ReadOnlySpan<byte> bytes, List<byte[]> requests)
     {
         var end = 0;
@@ -174,7 +174,7 @@ internal sealed class ProxiedConnection : IDisposable
             bytes = bytes[await socket.SendAsync(bytes, _dropped.Token)..];
     }
 
-    // Timers count whole milliseconds, and a short network delay of twice its length would be another network.
+    // Spin for short delays. Timers have a resolution of one millisecond, which could double the simulated latency.
     private async ValueTask DelayAsync(TimeSpan delay)
     {
         if (delay >= ShortestTimer)
@@ -195,7 +195,7 @@ internal sealed class ProxiedConnection : IDisposable
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // Either side went away, or the connection was dropped: that is how forwarding ends.
+            // Forwarding stops when either side disconnects or the connection is dropped.
         }
     }
 }

@@ -2,21 +2,21 @@ using System.Text;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Replaces texts in a server's replies, so that it seems to be another product.</summary>
+/// <summary>Replaces strings in replies to simulate a different server product.</summary>
 public sealed class ReplyEdits : IConnectionRewriter
 {
     private readonly (string From, string To)[] _edits;
 
     private ReplyEdits((string From, string To)[] edits) => _edits = edits;
 
-    /// <summary>Starts a proxy that makes these edits.</summary>
-    /// <param name="serverPort">Where the server listens.</param>
-    /// <param name="edits">Texts, and the texts of the same length that replace them.</param>
+    /// <summary>Starts a proxy that applies the specified replacements.</summary>
+    /// <param name="serverPort">The port of the server.</param>
+    /// <param name="edits">The strings to find and their replacements, which must have the same length.</param>
     public static TcpProxy StartProxy(int serverPort, params (string From, string To)[] edits) => TcpProxy.Start(serverPort, () => new ReplyEdits(edits));
 
     byte[] IConnectionRewriter.RewriteRequest(byte[] request) => request;
 
-    // On the loopback, a short reply arrives in one piece.
+    // On the loopback interface, a short reply arrives in a single read.
     ReadOnlyMemory<byte> IConnectionRewriter.RewriteReplies(ReadOnlyMemory<byte> bytes) =>
         Encoding.Latin1.GetBytes(_edits.Aggregate(Encoding.Latin1.GetString(bytes.Span), (text, edit) => text.Replace(edit.From, edit.To, StringComparison.Ordinal)));
 }

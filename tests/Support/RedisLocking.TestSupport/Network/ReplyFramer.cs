@@ -3,12 +3,12 @@ using System.Text;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Finds where each reply of RESP 2 or 3 ends in the bytes that a server sends, however they were cut into packets.</summary>
+/// <summary>Splits the byte stream from a server into RESP2 or RESP3 replies, regardless of packet boundaries.</summary>
 internal sealed class ReplyFramer
 {
     private string _incomplete = "";
 
-    /// <summary>Returns the replies that these bytes complete. Each character stands for one byte.</summary>
+    /// <summary>Returns the replies that these bytes complete. Each character represents one byte.</summary>
     public List<string> Take(ReadOnlySpan<byte> bytes)
     {
         var text = _incomplete + Encoding.Latin1.GetString(bytes);

@@ -4,8 +4,8 @@ using System.Text;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// Finds where each request ends in the bytes that a client sends, however they were cut into packets. After bytes that are
-/// no request it finds none any more: the server answers such bytes by closing the connection.
+/// Splits the byte stream from a client into requests, regardless of packet boundaries. After malformed input, no more requests are returned, because
+/// the server closes the connection.
 /// </summary>
 internal sealed class RequestFramer
 {
@@ -15,8 +15,8 @@ internal sealed class RequestFramer
     private int _payloadLeft;
     private bool _isLost;
 
-    /// <summary>Takes bytes until a request is complete or there are no more.</summary>
-    /// <returns>How many bytes were taken, and the whole request if the last of them completed one.</returns>
+    /// <summary>Consumes bytes until a request is complete or the input is exhausted.</summary>
+    /// <returns>The number of bytes consumed, and the request if it's complete.</returns>
     public (int Taken, byte[]? Request) Take(ReadOnlySpan<byte> bytes)
     {
         for (var index = 0; index < bytes.Length && !_isLost; index++)
@@ -47,7 +47,7 @@ internal sealed class RequestFramer
         return last == '\n' && CompletesWithLine();
     }
 
-    // A request is "*2", then "$3" and three bytes for each argument; any other line is a whole request by itself.
+    // A request is an array header such as "*2", followed by a length such as "$3" and a payload for each argument. Any other line is an inline command.
     private bool CompletesWithLine()
     {
         var kind = _request[_lineStart];

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Shows a test each command before the server gets it, so that the test can act between two calls of a client.</summary>
+/// <summary>Invokes a callback before each command is forwarded, so that a test can act between two calls of a client.</summary>
 internal sealed class RequestObserver(Func<string, Task> beforeRequest) : IConnectionRewriter
 {
     public byte[] RewriteRequest(byte[] request)

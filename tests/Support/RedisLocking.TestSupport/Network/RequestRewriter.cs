@@ -1,13 +1,13 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Replaces a text in the scripts on their way to a server: that is how a bug gets into a product that has no place for one.</summary>
-/// <param name="from">What stands in a script, in ASCII.</param>
-/// <param name="to">What stands there instead.</param>
+/// <summary>Replaces a string in scripts before they reach the server, so that a test can inject a bug without changing the product.</summary>
+/// <param name="from">The ASCII string to find.</param>
+/// <param name="to">The replacement.</param>
 public sealed class RequestRewriter(string from, string to) : IConnectionRewriter
 {
     private readonly ChangedScripts _scripts = new(script => script.Replace(from, to, StringComparison.Ordinal));
 
-    /// <summary>Whether a script was changed, so that a test knows that its bug was there.</summary>
+    /// <summary>Gets a value indicating whether a script was changed, which confirms that the bug was injected.</summary>
     public bool HasRewritten => !_scripts.IsEmpty;
 
     byte[] IConnectionRewriter.RewriteRequest(byte[] request) => RespRequest.Format(_scripts.Rewrite(RespRequest.Parse(request)));

@@ -1,15 +1,15 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Waits for a request with certain bytes in it. It springs once, on whichever connection brings that request first.</summary>
+/// <summary>Detects the first request, on any connection, that contains the specified bytes.</summary>
 internal sealed class RequestTrap(byte[] bytes, DetainedRequest? detained = null)
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _sprung;
 
-    /// <summary>Ends when the trapped request has run and its connection is gone.</summary>
+    /// <summary>Gets a task that completes when the trapped request has run and its connection is closed.</summary>
     public Task Done => _done.Task;
 
-    /// <summary>Who says when the request travels on; null: at once.</summary>
+    /// <summary>Gets the object that controls when the request is delivered, or null if it's delivered immediately.</summary>
     public DetainedRequest? Detained => detained;
 
     public bool SpringsOn(ReadOnlySpan<byte> request) =>

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>The words of a request. Each character stands for one byte, so that binary values stay as they are.</summary>
+/// <summary>Parses and formats RESP requests. Each character represents one byte, so binary values are preserved.</summary>
 internal static class RespRequest
 {
-    /// <summary>Reads a request that <see cref="RequestFramer"/> has found.</summary>
+    /// <summary>Parses a complete request from <see cref="RequestFramer"/>.</summary>
     public static string[] Parse(byte[] request)
     {
         var text = Encoding.Latin1.GetString(request);

@@ -6,8 +6,8 @@ using System.Text;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// Stands between a client and a server on the loopback and does what networks do: delays, holds answers back, cuts, and
-/// refuses. It also counts, so that a test can say that nothing was sent.
+/// A loopback proxy that simulates network faults by delaying or holding traffic, and by dropping or refusing connections. It also counts traffic, so
+/// that a test can assert that nothing was sent.
 /// </summary>
 public sealed class TcpProxy : IAsyncDisposable
 {
@@ -25,49 +25,55 @@ public sealed class TcpProxy : IAsyncDisposable
         Port = port;
     }
 
-    /// <summary>The port that clients connect to.</summary>
+    /// <summary>Gets the port that clients connect to.</summary>
     public int Port { get; }
 
-    /// <summary>The port that new connections lead to. Open connections stay with their server.</summary>
+    /// <summary>Gets or sets the server port for new connections. Open connections aren't affected.</summary>
     public int ServerPort
     {
         get => _serverPort;
         set => _serverPort = value;
     }
 
-    /// <summary><c>127.0.0.1:port</c>.</summary>
+    /// <summary>Gets the endpoint in the form <c>127.0.0.1:port</c>.</summary>
     public string Endpoint => $"127.0.0.1:{Port.ToString(CultureInfo.InvariantCulture)}";
 
-    /// <summary>How long bytes take to the server, a fraction of a millisecond if need be; what arrives during a delay travels on together after it. Default: 0.</summary>
+    /// <summary>
+    /// Gets or sets the delay for requests, which can be less than a millisecond. Bytes that arrive during a delay are forwarded together afterward.
+    /// The default is zero.
+    /// </summary>
     public TimeSpan DelayToServer
     {
         get => new(Interlocked.Read(ref _delayToServerTicks));
         set => Interlocked.Exchange(ref _delayToServerTicks, value.Ticks);
     }
 
-    /// <summary>How long bytes take to the client. Default: 0.</summary>
+    /// <summary>Gets or sets the delay for replies. The default is zero.</summary>
     public TimeSpan DelayToClient
     {
         get => new(Interlocked.Read(ref _delayToClientTicks));
         set => Interlocked.Exchange(ref _delayToClientTicks, value.Ticks);
     }
 
-    /// <summary>How many commands were sent to the server.</summary>
+    /// <summary>Gets the number of commands sent to the server.</summary>
     public long Requests => Interlocked.Read(ref _requests);
 
-    /// <summary>How many of them ran a script, or a compare-and-delete in its place. A client that connects in the background sends only other commands.</summary>
+    /// <summary>
+    /// Gets the number of script calls and native compare-and-delete commands. Unlike <see cref="Requests"/>, this count isn't affected by a client
+    /// that connects in the background.
+    /// </summary>
     public long ScriptCalls => Interlocked.Read(ref _scriptCalls);
 
-    /// <summary>How many bytes went to the server.</summary>
+    /// <summary>Gets the number of bytes sent to the server.</summary>
     public long BytesToServer => Interlocked.Read(ref _bytesToServer);
 
-    /// <summary>How many bytes went to clients.</summary>
+    /// <summary>Gets the number of bytes sent to clients.</summary>
     public long BytesToClient => Interlocked.Read(ref _bytesToClient);
 
-    /// <summary>How often a server has begun to answer after its client had sent something, in any protocol.</summary>
+    /// <summary>Gets the number of times that the server started to reply after a client sent data, in any protocol.</summary>
     public long RoundTrips => Interlocked.Read(ref _roundTrips);
 
-    /// <summary>How many connections clients ever opened.</summary>
+    /// <summary>Gets the total number of accepted connections.</summary>
     public long Accepted => Interlocked.Read(ref _accepted);
 
     internal Func<IConnectionRewriter?> NewRewriter { get; private init; } = () => null;
@@ -78,15 +84,15 @@ public sealed class TcpProxy : IAsyncDisposable
 
     internal RequestTrap? Trap { get; private set; }
 
-    /// <summary>Starts a proxy in front of the server on a loopback port.</summary>
-    /// <param name="serverPort">Where the server listens.</param>
-    /// <param name="rewriter">What changes commands on their way. Default: null, nothing.</param>
+    /// <summary>Starts a proxy for a server on a loopback port.</summary>
+    /// <param name="serverPort">The port of the server.</param>
+    /// <param name="rewriter">An optional rewriter for the commands.</param>
     public static TcpProxy Start(int serverPort, RequestRewriter? rewriter = null) => Start(serverPort, () => rewriter);
 
-    /// <summary>Starts a proxy that passes each command on when the test has seen it.</summary>
+    /// <summary>Starts a proxy that invokes a callback before it forwards each command.</summary>
     public static TcpProxy StartObserved(int serverPort, Func<string, Task> beforeRequest) => Start(serverPort, () => new RequestObserver(beforeRequest));
 
-    /// <summary>Starts a proxy that imitates a newer server's compare-and-delete.</summary>
+    /// <summary>Starts a proxy that simulates the native compare-and-delete command of a newer server.</summary>
     public static TcpProxy Start(int serverPort, ImitatedDelete imitation) => Start(serverPort, () => imitation);
 
     internal static TcpProxy Start(int serverPort, Func<IConnectionRewriter?> newRewriter)
@@ -101,34 +107,34 @@ public sealed class TcpProxy : IAsyncDisposable
             }
             catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                // Somebody took the port after it was picked; the next pick is another one.
+                // Another process bound the port after it was selected. Try the next port.
             }
         }
     }
 
     /// <summary>
-    /// Holds back what the server answers: commands run, and their replies do not arrive. With <see cref="DropConnections"/>
-    /// they are lost. (They are never skipped on a living connection: TCP would not do that either.)
+    /// Holds replies from the server. Commands still run. <see cref="DropConnections"/> discards the held replies. As in TCP, a reply is never
+    /// skipped on an open connection.
     /// </summary>
     public void HoldReplies() => Replies.Close();
 
-    /// <summary>Lets held replies and all later ones pass.</summary>
+    /// <summary>Forwards the held replies and all subsequent replies.</summary>
     public void PassReplies() => Replies.Open();
 
-    /// <summary>Holds back what clients send: the server hears nothing, and what it still says arrives.</summary>
+    /// <summary>Holds requests from clients. Replies from the server are still forwarded.</summary>
     public void HoldRequests() => Commands.Close();
 
-    /// <summary>Lets held requests and all later ones pass.</summary>
+    /// <summary>Forwards the held requests and all subsequent requests.</summary>
     public void PassRequests() => Commands.Open();
 
-    /// <summary>The connections that are open now, for faults that spare the others and all later ones.</summary>
+    /// <summary>Returns the open connections, so that a test can inject a fault into only some of them.</summary>
     public IReadOnlyList<OpenConnection> OpenConnections()
     {
         lock (_gate)
             return [.. _connections.Keys.Select(connection => new OpenConnection(this, connection))];
     }
 
-    /// <summary>Resets every open connection. New ones are accepted.</summary>
+    /// <summary>Resets every open connection. New connections are still accepted.</summary>
     public void DropConnections()
     {
         lock (_gate)
@@ -139,8 +145,8 @@ public sealed class TcpProxy : IAsyncDisposable
     }
 
     /// <summary>
-    /// Carries nothing more over the open connections, in either direction, and tells neither side: a host that has vanished, or a
-    /// firewall that has forgotten them. New ones work.
+    /// Stops forwarding traffic on the open connections without notifying either side. This simulates an unreachable host or a firewall that has
+    /// discarded its connection state. New connections still work.
     /// </summary>
     public void FreezeConnections()
     {
@@ -152,9 +158,9 @@ public sealed class TcpProxy : IAsyncDisposable
     }
 
     /// <summary>
-    /// Cuts the connection of the next command that contains the text, after the server has run it and before its reply.
+    /// Closes the connection of the next command that contains the text, after the server runs the command and before the reply is forwarded.
     /// </summary>
-    /// <returns>A task that ends when the command has run and the connection is cut.</returns>
+    /// <returns>A task that completes when the command has run and the connection is closed.</returns>
     public Task CutAfterNextRequestContaining(string text)
     {
         Trap = new RequestTrap(Encoding.UTF8.GetBytes(text));
@@ -162,8 +168,7 @@ public sealed class TcpProxy : IAsyncDisposable
     }
 
     /// <summary>
-    /// Cuts the connection of the next command that contains the text before the server has it, and keeps the command: it
-    /// arrives when the test says so.
+    /// Intercepts the next command that contains the text and disconnects its client. The command reaches the server only when the test delivers it.
     /// </summary>
     public DetainedRequest DetainNextRequestContaining(string text)
     {
@@ -173,12 +178,12 @@ public sealed class TcpProxy : IAsyncDisposable
         return detained;
     }
 
-    /// <summary>Refuses new connections, as a host does on which nothing listens. Those that were used stay.</summary>
+    /// <summary>Stops listening, so new connections are refused. Established connections remain open.</summary>
     public Task RefuseConnectionsAsync()
     {
         lock (_gate)
         {
-            // Closing alone is not enough: a child process that is being started holds a copy of the socket for a moment.
+            // Closing the socket isn't enough, because a starting child process briefly holds a copy of it.
             if (OperatingSystem.IsLinux())
                 _listener?.Shutdown(SocketShutdown.Both);
             _listener?.Dispose();
@@ -257,7 +262,7 @@ public sealed class TcpProxy : IAsyncDisposable
             }
             catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
             {
-                return; // By RefuseConnectionsAsync.
+                return; // RefuseConnectionsAsync closed the listener.
             }
 
             Interlocked.Increment(ref _accepted);
@@ -274,7 +279,7 @@ public sealed class TcpProxy : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // The server is down: its client must see the same as without the proxy, a connection that does not come to be.
+            // The server is down. Reset the client's connection, so that it fails as it would without the proxy.
             server.Dispose();
             client.Close(timeout: 0);
             return;
@@ -290,7 +295,7 @@ public sealed class TcpProxy : IAsyncDisposable
         await Task.Yield();
         await connection.RunAsync();
         lock (_gate)
-            _connections.Remove(connection); // From here on nobody drops it, so it can be disposed.
+            _connections.Remove(connection); // No other thread can drop the connection now, so it's safe to dispose.
         connection.Dispose();
     }
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A gate that all bytes of one direction go through: open, or holding them back.</summary>
+/// <summary>Allows or blocks the traffic in one direction.</summary>
 internal sealed class TrafficGate
 {
     private TaskCompletionSource? _closed;

@@ -3,10 +3,10 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Finds PostgreSQL's programs, and runs them as somebody they agree to run as.</summary>
+/// <summary>Locates the PostgreSQL programs and runs them as an unprivileged user.</summary>
 internal static class PostgresProgram
 {
-    // It refuses to run as root; Debian's package makes this user.
+    // PostgreSQL doesn't run as root. The Debian package creates this user.
     private const string User = "postgres";
 
     public static string Find(string name) => Folders().Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
@@ -14,11 +14,11 @@ internal static class PostgresProgram
             $"These tests run against a real PostgreSQL, and the program {name} was not found on this machine. Install it: " +
             "'apt-get install postgresql' on Debian and Ubuntu, 'brew install postgresql' on macOS; or run 'tests/run.sh install'.");
 
-    /// <summary>The command, run as another user where this process is root's.</summary>
+    /// <summary>Returns the command line, which switches to the <c>postgres</c> user if this process runs as root.</summary>
     public static IReadOnlyList<string> Command(params IEnumerable<string> command) =>
         Environment.IsPrivilegedProcess ? ["setpriv", $"--reuid={User}", $"--regid={User}", "--init-groups", .. command] : [.. command];
 
-    /// <summary>Runs a program to its end.</summary>
+    /// <summary>Runs a program and waits for it to exit.</summary>
     public static async Task RunAsync(string directory, IReadOnlyList<string> command, TimeSpan patience)
     {
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = directory, RedirectStandardOutput = true, RedirectStandardError = true };
@@ -27,14 +27,14 @@ internal static class PostgresProgram
         var errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync().WaitAsync(patience);
         if (process.ExitCode != 0)
-            throw new InvalidOperationException($"'{string.Join(' ', command)}' ended with {process.ExitCode}:{Environment.NewLine}{await output}{await errors}");
+            throw new InvalidOperationException($"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{await output}{await errors}");
     }
 
-    /// <summary>Gives a directory to the user that the programs run as.</summary>
+    /// <summary>Makes the user that runs the programs the owner of a directory.</summary>
     public static Task OwnAsync(string directory, TimeSpan patience) =>
         Environment.IsPrivilegedProcess ? RunAsync(directory, ["chown", $"{User}:{User}", directory], patience) : Task.CompletedTask;
 
-    // Debian keeps the servers of all its versions out of PATH; the newest is taken.
+    // Debian installs each server version outside PATH. The newest version is preferred.
     private static IEnumerable<string> Folders()
     {
         var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);

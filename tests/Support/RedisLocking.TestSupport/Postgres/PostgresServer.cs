@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A private PostgreSQL on a loopback port, with an empty cluster that is deleted with it.</summary>
+/// <summary>Runs a dedicated PostgreSQL server with an empty cluster on a loopback port. Disposing it deletes its data.</summary>
 public sealed class PostgresServer : IAsyncDisposable
 {
     private const string Ready = "database system is ready to accept connections";
@@ -16,17 +16,17 @@ public sealed class PostgresServer : IAsyncDisposable
     {
     }
 
-    /// <summary>The port.</summary>
+    /// <summary>Gets the port that the server listens on.</summary>
     public int Port { get; private set; }
 
-    /// <summary>The server and its superuser, in Npgsql's notation.</summary>
+    /// <summary>Gets an Npgsql connection string for the superuser.</summary>
     public string ConnectionString => $"Host=127.0.0.1;Port={Port.ToString(CultureInfo.InvariantCulture)};Username=postgres;Database=postgres";
 
-    /// <summary>The server's process.</summary>
-    public int ProcessId => _process?.Id ?? throw new InvalidOperationException("The PostgreSQL server does not run.");
+    /// <summary>Gets the process ID of the server.</summary>
+    public int ProcessId => _process?.Id ?? throw new InvalidOperationException("The PostgreSQL server is not running.");
 
-    /// <summary>Makes a cluster and starts a server on it; it takes connections when this returns.</summary>
-    /// <exception cref="InvalidOperationException">PostgreSQL is not there, or did not start: the message says why.</exception>
+    /// <summary>Creates a cluster, starts a server, and waits until it accepts connections.</summary>
+    /// <exception cref="InvalidOperationException">PostgreSQL isn't installed or failed to start.</exception>
     public static async Task<PostgresServer> StartAsync()
     {
         var server = new PostgresServer();
@@ -44,7 +44,7 @@ public sealed class PostgresServer : IAsyncDisposable
                     return server;
             }
 
-            throw new InvalidOperationException("In ten tries, each port picked for PostgreSQL was taken by another program.");
+            throw new InvalidOperationException("Could not find a free port for PostgreSQL in 10 attempts.");
         }
         catch
         {
@@ -53,7 +53,7 @@ public sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the server and deletes what it stored.</summary>
+    /// <summary>Stops the server and deletes its data.</summary>
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
@@ -70,7 +70,7 @@ public sealed class PostgresServer : IAsyncDisposable
             if (_process.HasExited)
             {
                 if (!_process.Log.Contains("Address already in use", StringComparison.Ordinal))
-                    throw new InvalidOperationException($"PostgreSQL ended while it started; its log:{Environment.NewLine}{_process.Log}");
+                    throw new InvalidOperationException($"PostgreSQL exited during startup. Log:{Environment.NewLine}{_process.Log}");
                 await StopAsync();
                 return false;
             }
@@ -94,7 +94,7 @@ public sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    // Nothing of it outlives the test run, so nothing waits for a disk.
+    // The data is discarded after the test run, so disk synchronization is disabled.
     private IEnumerable<string> Settings()
     {
         string[] settings =

@@ -1,4 +1,4 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A PostgreSQL that tests share. Each test has tables of its own.</summary>
+/// <summary>Provides a shared PostgreSQL server. Each test uses separate tables.</summary>
 public sealed class PostgresServerFixture() : SharedServerFixture<PostgresServer>(PostgresServer.StartAsync);

@@ -1,20 +1,20 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>One run of a server, from its start to its end. Disposing it ends the server as a crash would.</summary>
+/// <summary>Represents a running server. Disposing it terminates the server abruptly, like a crash.</summary>
 internal interface IServerRun : IAsyncDisposable
 {
-    /// <summary>The process id that the server itself sees.</summary>
+    /// <summary>Gets the process ID that the server reports.</summary>
     int Id { get; }
 
-    /// <summary>Whether the server has ended.</summary>
+    /// <summary>Gets a value indicating whether the server has exited.</summary>
     bool HasExited { get; }
 
-    /// <summary>What the server has printed so far.</summary>
+    /// <summary>Gets the output of the server so far.</summary>
     string Log { get; }
 
-    /// <summary>Stops the server where it stands: connections stay open, nothing is answered.</summary>
+    /// <summary>Pauses the server. Connections remain open, but receive no replies.</summary>
     void Pause();
 
-    /// <summary>Lets a paused server go on.</summary>
+    /// <summary>Resumes a paused server.</summary>
     void Resume();
 }

@@ -3,22 +3,22 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Stops a process where it stands, and lets it go on.</summary>
+/// <summary>Sends POSIX signals to a process.</summary>
 public static partial class ProcessSignals
 {
-    /// <summary>Stops it (SIGSTOP); it stands when this returns.</summary>
+    /// <summary>Sends SIGSTOP. On Linux, also waits until the process has stopped.</summary>
     public static void Pause(int processId)
     {
         Send(processId, OperatingSystem.IsMacOS() ? 17 : 19);
-        // The signal is on its way when kill returns; a test goes on when the process has really stopped.
+        // The signal is delivered asynchronously, so the process can still be running when kill returns.
         if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(() => IsStopped(processId), Patience.ForWork))
             throw new TimeoutException($"Process {processId} was sent SIGSTOP and still runs after {Patience.ForWork.TotalSeconds} s.");
     }
 
-    /// <summary>Lets it go on (SIGCONT).</summary>
+    /// <summary>Resumes the process by sending SIGCONT.</summary>
     public static void Resume(int processId) => Send(processId, OperatingSystem.IsMacOS() ? 19 : 18);
 
-    /// <summary>Asks it to end at once (SIGQUIT).</summary>
+    /// <summary>Requests an immediate exit by sending SIGQUIT.</summary>
     internal static void Quit(int processId) => Send(processId, 3);
 
     // The state is the first field after the program's name, which is in parentheses.

@@ -2,14 +2,13 @@ using System.Diagnostics;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>One run of a server as a child that cannot outlive this process.</summary>
+/// <summary>Runs a server as a child process that can't outlive this process.</summary>
 internal sealed class ServerProcess : IServerRun
 {
-    // The server takes the shell's place, so the child's pid is the server's. Beside it waits a watchdog on the pipe
-    // that only this process holds open: a line says that all is well, its end that this process died. (The kernel's
-    // parent-death signal would not do: it follows the thread that started the child, and pool threads come and go.) It is
-    // no child of the server's, for PostgreSQL takes the end of an unknown child for a crash; and it outlives a SIGHUP, which the
-    // kernel sends to a group that is left alone with a stopped process in it, as some tests have them.
+    // The server replaces the shell, so the child's PID is the server's PID. A watchdog reads a pipe that only this process holds open. A line
+    // indicates a normal shutdown, and end of file indicates that this process died. (The parent-death signal isn't suitable, because it's tied to
+    // the thread that started the child, and thread pool threads can exit.) The watchdog isn't a child of the server, because PostgreSQL treats the
+    // exit of an unknown child as a crash. It ignores SIGHUP, which the kernel sends to an orphaned process group that contains a stopped process.
     private const string Launcher =
         """log="$1"; shift; exec 3<&0 </dev/null >"$log" 2>&1; ((trap '' HUP; read -r _ <&3 || kill -KILL $$) &); exec "$@" 3<&-""";
 
@@ -28,14 +27,14 @@ internal sealed class ServerProcess : IServerRun
 
     public string Log => File.Exists(_logFile) ? File.ReadAllText(_logFile) : "";
 
-    /// <summary>Runs a command in a directory, where its log is kept too. The command must become the server, not start it.</summary>
+    /// <summary>Runs a command in a directory and writes its log there. The command must be the server process itself, not its parent.</summary>
     public static ServerProcess Start(string directory, params IEnumerable<string> command)
     {
         RunningTest.Needs(TestTier.System, "starts a program");
         return StartRedis(directory, command);
     }
 
-    /// <summary>The same for redis-server, which takes a lower tier.</summary>
+    /// <summary>Starts redis-server like <see cref="Start"/>, but doesn't require the System tier.</summary>
     public static ServerProcess StartRedis(string directory, IEnumerable<string> command)
     {
         var logFile = Path.Combine(directory, "server.log");
@@ -45,14 +44,14 @@ internal sealed class ServerProcess : IServerRun
         return new ServerProcess(Process.Start(start)!, logFile);
     }
 
-    /// <summary>Ends it as a crash would (SIGKILL).</summary>
+    /// <summary>Simulates a crash by sending SIGKILL.</summary>
     public Task KillAsync()
     {
         _process.Kill();
         return UntilExitedAsync();
     }
 
-    /// <summary>Ends it and its children (SIGQUIT).</summary>
+    /// <summary>Stops the server and its child processes by sending SIGQUIT.</summary>
     public Task QuitAsync()
     {
         if (!HasExited)
@@ -79,7 +78,7 @@ internal sealed class ServerProcess : IServerRun
         }
         catch (IOException)
         {
-            // The watchdog was killed by somebody else: then there is nobody to tell.
+            // The watchdog was already killed, so it doesn't need to be notified.
         }
     }
 

@@ -1,12 +1,12 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A server that tests share, as an assembly fixture or a class fixture. It starts when the first test uses it.</summary>
+/// <summary>Provides a shared server as an assembly fixture or a class fixture. The server starts on first use.</summary>
 public abstract class SharedServerFixture<TServer>(Func<Task<TServer>> start) : IAsyncDisposable
     where TServer : IAsyncDisposable
 {
     private readonly Lazy<Task<TServer>> _started = new(() => Task.Run(start));
 
-    /// <summary>The server.</summary>
+    /// <summary>Gets the server, and starts it if necessary.</summary>
     public TServer Server
     {
         get
@@ -24,6 +24,6 @@ public abstract class SharedServerFixture<TServer>(Func<Task<TServer>> start) : 
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Throws if the test may not use the server. Only the first test starts it, and each must be checked.</summary>
+    /// <summary>Throws if the current test isn't allowed to use the server. Called on every access, because only the first test starts the server.</summary>
     protected virtual void CheckRunningTest() => RunningTest.Needs(TestTier.System, "uses a database server");
 }

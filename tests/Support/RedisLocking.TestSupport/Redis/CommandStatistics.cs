@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Reads the answer to <c>INFO commandstats</c>.</summary>
+/// <summary>Parses the reply to <c>INFO commandstats</c>.</summary>
 public static partial class CommandStatistics
 {
-    /// <summary>How often the server has run its own compare-and-delete.</summary>
+    /// <summary>Returns the number of native compare-and-delete commands that the server has run.</summary>
     public static long NativeDeletes(string statistics) => NativeDelete().Matches(statistics).Sum(row => long.Parse(row.Groups["calls"].Value, CultureInfo.InvariantCulture));
 
     [GeneratedRegex("cmdstat_(?:delex|delifeq):calls=(?<calls>[0-9]+)")]

@@ -2,18 +2,18 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>What docs/redis.md says that a Redis user must be allowed.</summary>
+/// <summary>Reads the required Redis ACL permissions from docs/redis.md.</summary>
 public static partial class DocumentedPermissions
 {
-    /// <summary>The first row of the table, which all the others add to.</summary>
+    /// <summary>The first table row, which contains the permissions that every feature requires.</summary>
     public const string Mutexes = "mutexes";
 
     private static readonly string Page = RepositoryRoot.Read("docs/redis.md");
 
-    /// <summary>The line that can be pasted, for locks of every kind.</summary>
+    /// <summary>Gets the rules of the documented <c>ACL SETUSER</c> command, which covers all lock types.</summary>
     public static IReadOnlyList<string> Line { get; } = PastedLine().Match(Page).Groups["rules"].Value.Split(' ');
 
-    /// <summary>The rules in the row whose first cell begins with the feature.</summary>
+    /// <summary>Returns the rules in the row whose first cell starts with the feature name.</summary>
     public static IReadOnlyList<string> Row(string feature)
     {
         var rows = Rows().Matches(Page[Page.IndexOf("| feature | permissions |", StringComparison.Ordinal)..])
@@ -23,7 +23,7 @@ public static partial class DocumentedPermissions
             : throw new InvalidOperationException($"The table of permissions in docs/redis.md has {rows.Length} rows for '{feature}'.");
     }
 
-    /// <summary>All that a user of this feature needs.</summary>
+    /// <summary>Returns all rules that the feature requires.</summary>
     public static IReadOnlyList<string> For(string feature) => feature == Mutexes ? Row(Mutexes) : [.. Row(Mutexes), .. Row(feature)];
 
     [GeneratedRegex("ACL SETUSER locks on >password (?<rules>.+)", RegexOptions.ExplicitCapture)]

@@ -5,8 +5,8 @@ using Xunit;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// One run of a Garnet server. All servers of a test process share one RedisLocking.TestGarnet, because each new process would spend
-/// seconds in the JIT compiler. That program ends by itself when this process closes its input.
+/// Represents a running Garnet server. All servers of a test process share one RedisLocking.TestGarnet process, because each new process would spend
+/// seconds on JIT compilation. That process exits when its input is closed.
 /// </summary>
 internal sealed class GarnetRun(int port, string error) : IServerRun
 {
@@ -38,7 +38,7 @@ internal sealed class GarnetRun(int port, string error) : IServerRun
         try
         {
             await Host.Value.StandardInput.WriteLineAsync(command);
-            return await Host.Value.StandardOutput.ReadLineAsync().WaitAsync(Patience.ForWork) ?? "Garnet has ended; see the standard error.";
+            return await Host.Value.StandardOutput.ReadLineAsync().WaitAsync(Patience.ForWork) ?? "The Garnet host has exited. See its standard error output.";
         }
         finally
         {

@@ -7,7 +7,7 @@ using Testcontainers.Redis;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>One run of a server image.</summary>
+/// <summary>Represents a server that runs in a container.</summary>
 internal sealed partial class RedisContainer : IServerRun
 {
     private readonly IContainer _container;
@@ -33,9 +33,9 @@ internal sealed partial class RedisContainer : IServerRun
         }
     }
 
-    /// <summary>Runs a server whose port is mapped to the same one on the loopback address. That works with every Docker.</summary>
+    /// <summary>Starts a server and maps its port to the same loopback port on the host. This works with any Docker installation.</summary>
     public static Task<RedisContainer> StartAsync(string image, int port, string? directory, IEnumerable<string> arguments) => StartAsync(
-        // Of two values for one setting, the server takes the last. But it enters each directory, so that of this machine is replaced.
+        // If a setting is repeated, the server uses the last value. However, it changes to every specified directory, so the host path must be replaced.
         Server(image, [.. arguments.Select(argument => argument == directory ? "/data" : argument), "--bind", "0.0.0.0", "--protected-mode", "no"])
             .WithPortBinding(port, port)
             .WithCreateParameterModifier(parameters =>
@@ -45,8 +45,8 @@ internal sealed partial class RedisContainer : IServerRun
             }));
 
     /// <summary>
-    /// Runs a server in the network of this machine, with a directory at the same path. Replicas, Sentinels and Cluster nodes then reach
-    /// each other at the same addresses as without containers, and a restart finds its files.
+    /// Starts a server on the host network and mounts a directory at the same path. Replicas, Sentinels, and cluster nodes then use the same
+    /// addresses as without containers, and files survive a restart.
     /// </summary>
     public static Task<RedisContainer> StartOnHostNetworkAsync(string image, string directory, IEnumerable<string> arguments) => StartAsync(
         Server(image, [.. arguments])
@@ -65,8 +65,8 @@ internal sealed partial class RedisContainer : IServerRun
 
     public ValueTask DisposeAsync() => _container.DisposeAsync();
 
-    // Valkey's images have a program of this name too. Without the image's own entry point, the server keeps the user that is set.
-    // RedisServer waits for the first answer itself, because it knows the port and the password.
+    // Valkey images also contain redis-server. Bypassing the image's entry point preserves the configured user. RedisServer waits for the first
+    // reply, because it has the port and the password.
     private static RedisBuilder Server(string image, string[] arguments) => new RedisBuilder(image)
         .WithLogger(NullLogger.Instance).WithEntrypoint("redis-server").WithCommand(arguments).WithWaitStrategy(Wait.ForUnixContainer());
 

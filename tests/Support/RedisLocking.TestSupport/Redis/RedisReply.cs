@@ -2,29 +2,29 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>What a server answered: a text, a number, nothing, or a list of such.</summary>
+/// <summary>Represents a Redis reply: a string, an integer, null, or an array of replies.</summary>
 public sealed record RedisReply
 {
-    /// <summary>The text of a string, a status or a number; null for a null reply and for a list.</summary>
+    /// <summary>Gets a string, status, or integer reply as text, or null for a null reply or an array.</summary>
     public string? Text { get; init; }
 
-    /// <summary>The replies of a list; empty for everything else.</summary>
+    /// <summary>Gets the elements of an array reply, or an empty list for any other reply.</summary>
     public IReadOnlyList<RedisReply> Items { get; init; } = [];
 
-    /// <summary>The text as a whole number.</summary>
+    /// <summary>Gets the reply as an integer.</summary>
     public long Number => long.Parse(Text ?? throw new InvalidOperationException("The reply is null or a list, not a number."), CultureInfo.InvariantCulture);
 
-    /// <summary>The texts of a list.</summary>
+    /// <summary>Gets the elements of an array reply as strings.</summary>
     public IReadOnlyList<string?> Texts => [.. Items.Select(item => item.Text)];
 
-    /// <summary>The text, or the list in brackets.</summary>
+    /// <summary>Returns the text of the reply, or the array elements in brackets.</summary>
     public override string ToString() => Items.Count > 0 ? $"[{string.Join(", ", Items)}]" : Text ?? "(nil)";
 }
 
-/// <summary>The server answered with an error; the message is its text.</summary>
+/// <summary>The exception that is thrown when the server returns an error reply.</summary>
 public sealed class RedisErrorException : Exception
 {
-    /// <summary>Makes the exception.</summary>
+    /// <summary>Initializes the exception with the text of the error reply.</summary>
     public RedisErrorException(string message)
         : base(message)
     {

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A private redis-server on a loopback port, which a test may stop, kill and restart as it likes.</summary>
+/// <summary>Runs a dedicated Redis server on a loopback port. A test can pause, kill, and restart it.</summary>
 public sealed class RedisServer : IAsyncDisposable
 {
     private readonly RedisServerOptions _options;
@@ -13,25 +13,25 @@ public sealed class RedisServer : IAsyncDisposable
 
     private RedisServer(RedisServerOptions options) => _options = options;
 
-    /// <summary>The port, the same after a restart.</summary>
+    /// <summary>Gets the port, which doesn't change after a restart.</summary>
     public int Port { get; private set; }
 
-    /// <summary><c>127.0.0.1:port</c>.</summary>
+    /// <summary>Gets the endpoint in the form <c>127.0.0.1:port</c>.</summary>
     public string Endpoint => $"127.0.0.1:{Port.ToString(CultureInfo.InvariantCulture)}";
 
-    /// <summary>The endpoint and the password, in StackExchange.Redis's notation.</summary>
+    /// <summary>Gets a StackExchange.Redis connection string that includes the password, if any.</summary>
     public string ConnectionString => _options.Password is { } password ? $"{Endpoint},password={password}" : Endpoint;
 
-    /// <summary>The server's process.</summary>
+    /// <summary>Gets the process ID of the server.</summary>
     public int ProcessId => Running.Id;
 
-    /// <summary>Whether it was started and not killed since.</summary>
+    /// <summary>Gets a value indicating whether the server has started and hasn't exited.</summary>
     public bool IsRunning => _process is { HasExited: false };
 
-    private IServerRun Running => _process ?? throw new InvalidOperationException($"The redis-server of port {Port} does not run: it was killed.");
+    private IServerRun Running => _process ?? throw new InvalidOperationException($"The redis-server on port {Port} is not running because it was killed.");
 
-    /// <summary>Starts a server; it answers when this returns.</summary>
-    /// <exception cref="InvalidOperationException">The program is not there, or did not start: the message says why.</exception>
+    /// <summary>Starts a server and waits until it responds.</summary>
+    /// <exception cref="InvalidOperationException">The server isn't installed or failed to start.</exception>
     public static async Task<RedisServer> StartAsync(RedisServerOptions? options = null)
     {
         options ??= new RedisServerOptions();
@@ -45,7 +45,7 @@ public sealed class RedisServer : IAsyncDisposable
                 if (await server.TryStartAsync())
                     return server;
                 if (server._options.Port is not null || attempt == 10)
-                    throw new InvalidOperationException($"Port {server.Port}, wanted for a redis-server, is taken by another program.");
+                    throw new InvalidOperationException($"Port {server.Port} is in use by another program, so redis-server cannot start.");
             }
         }
         catch
@@ -55,45 +55,45 @@ public sealed class RedisServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Kills the server if it runs, and starts it again on its port, with its data if that was kept.</summary>
-    /// <param name="arguments">More of its own arguments, for this run: those that it was first started with stay.</param>
+    /// <summary>Kills the server if it's running, and restarts it on the same port with any persisted data.</summary>
+    /// <param name="arguments">Arguments to add to the original arguments for this run.</param>
     public async Task RestartAsync(params string[] arguments)
     {
         await KillAsync();
         _restartArguments = arguments;
         if (!await TryStartAsync())
-            throw new InvalidOperationException($"The port {Port} of a redis-server was taken by another program before its restart.");
+            throw new InvalidOperationException($"Port {Port} is in use by another program, so redis-server cannot restart.");
     }
 
-    /// <summary>Ends the server at once, as a crash would (SIGKILL).</summary>
+    /// <summary>Simulates a crash by sending SIGKILL.</summary>
     public Task KillAsync()
     {
         RunningTest.Needs(TestTier.System, "kills a server");
         return EndAsync();
     }
 
-    /// <summary>Stops the server where it stands (SIGSTOP): connections stay open, nothing is answered.</summary>
+    /// <summary>Pauses the server by sending SIGSTOP. Connections remain open, but receive no replies.</summary>
     public void Pause()
     {
         RunningTest.Needs(TestTier.System, "pauses a server");
         Running.Pause();
     }
 
-    /// <summary>Lets a paused server go on.</summary>
+    /// <summary>Resumes a paused server.</summary>
     public void Resume() => Running.Resume();
 
-    /// <summary>Opens a connection that speaks the protocol as it is, authenticated if need be.</summary>
+    /// <summary>Opens a raw RESP connection, and authenticates if the server has a password.</summary>
     public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, _options.Password, Patience.ForWork);
 
-    /// <summary>Runs one command on a connection of its own, as redis-cli would.</summary>
-    /// <exception cref="RedisErrorException">The server answered with an error.</exception>
+    /// <summary>Runs one command on a new connection, like redis-cli.</summary>
+    /// <exception cref="RedisErrorException">The server returned an error.</exception>
     public async Task<RedisReply> CliAsync(params string[] command)
     {
         await using var connection = await ConnectAsync();
         return await connection.SendAsync(command);
     }
 
-    /// <summary>Ends the server and deletes what it stored.</summary>
+    /// <summary>Stops the server and deletes its data.</summary>
     public async ValueTask DisposeAsync()
     {
         await EndAsync();
@@ -124,12 +124,12 @@ public sealed class RedisServer : IAsyncDisposable
                     return false;
                 }
 
-                throw new InvalidOperationException($"redis-server ended while it started; its log:{Environment.NewLine}{_process.Log}");
+                throw new InvalidOperationException($"redis-server exited during startup. Log:{Environment.NewLine}{_process.Log}");
             }
 
             if (DateTime.UtcNow > deadline)
                 throw new TimeoutException(
-                    $"redis-server on port {Port} gave no answer for {Patience.ForWork.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
+                    $"redis-server on port {Port} did not respond within {Patience.ForWork.TotalSeconds} s. Log:{Environment.NewLine}{_process.Log}");
 
             await Task.Delay(10);
         }
@@ -137,7 +137,7 @@ public sealed class RedisServer : IAsyncDisposable
         return true;
     }
 
-    // The process id in INFO is asked for because the port may belong to somebody else's server, which answers a PING too. Garnet does not tell it.
+    // Check the process ID, because another server that uses the port would also reply to PING. Garnet doesn't report its process ID.
     private async Task<bool> AnswersAsync()
     {
         try

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A Redis that tests share. A test that stops, kills or configures its server starts its own.</summary>
+/// <summary>Provides a shared Redis server. A test that pauses, kills, or reconfigures the server must start a dedicated one.</summary>
 public sealed class RedisServerFixture() : SharedServerFixture<RedisServer>(() => RedisServer.StartAsync())
 {
     /// <inheritdoc/>

@@ -1,23 +1,23 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>How a private redis-server is started.</summary>
+/// <summary>Specifies how to start a <see cref="RedisServer"/>.</summary>
 public sealed record RedisServerOptions
 {
-    /// <summary>What clients must authenticate with. Default: null, nothing.</summary>
+    /// <summary>Gets the password that clients must provide. By default, no password is required.</summary>
     public string? Password { get; init; }
 
-    /// <summary>Whether writes survive a restart. Default: false, a restarted server is empty.</summary>
+    /// <summary>Gets a value indicating whether writes survive a restart. By default, a restarted server is empty.</summary>
     public bool AppendOnly { get; init; }
 
-    /// <summary>The loopback port, for a test that must know it before the server runs. Default: null, a free one.</summary>
+    /// <summary>Gets a fixed loopback port, for a test that needs the port before the server starts. By default, a free port is selected.</summary>
     public int? Port { get; init; }
 
-    /// <summary>More of redis-server's own arguments, such as <c>--maxmemory</c>, <c>1mb</c>.</summary>
+    /// <summary>Gets additional redis-server arguments, such as <c>--maxmemory</c> and <c>1mb</c>.</summary>
     public IReadOnlyList<string> ExtraArguments { get; init; } = [];
 
     /// <summary>
-    /// Lines of a configuration file, with which the server runs as a Sentinel. It writes into the file what it learns, and a restart
-    /// finds that again. Default: null, an ordinary server.
+    /// Gets the configuration file lines for running the server as a Sentinel, or null for a regular server. A Sentinel saves its state in that file,
+    /// so the state survives a restart.
     /// </summary>
     public IReadOnlyList<string>? SentinelConfiguration { get; init; }
 }

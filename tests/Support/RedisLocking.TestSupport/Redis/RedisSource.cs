@@ -4,8 +4,8 @@ using Xunit;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// Where the servers of the tests come from: the program redis-server, else Docker, else Garnet. The variable <c>REDIS_TEST_SOURCE</c> chooses
-/// one of them, and <c>REDIS_TEST_IMAGE</c> names the image for Docker.
+/// Selects how test servers run: with redis-server, Docker, or Garnet, in that order of preference. <c>REDIS_TEST_SOURCE</c> overrides the selection,
+/// and <c>REDIS_TEST_IMAGE</c> specifies the Docker image.
 /// </summary>
 internal static class RedisSource
 {
@@ -14,7 +14,7 @@ internal static class RedisSource
 
     private const string Program = "redis-server", Docker = "docker", Garnet = "garnet";
 
-    // A shell without /usr/local/bin or Homebrew's folder in PATH is common among editors and CI agents.
+    // Editors and CI agents often omit /usr/local/bin and the Homebrew folder from PATH.
     private static readonly string[] UsualFolders = ["/usr/bin", "/usr/local/bin", "/opt/homebrew/bin"];
 
     private static readonly Lazy<Task<string>> Chosen = new(ChooseAsync);
@@ -23,7 +23,7 @@ internal static class RedisSource
 
     private static string Image => NamedImage ?? "redis:7.0";
 
-    /// <summary>Fails a test that has not declared a server, and skips one for which this machine has none.</summary>
+    /// <summary>Fails a test whose tier doesn't allow Redis, and skips a test that the selected server doesn't support.</summary>
     public static async Task CheckAsync(RedisServerOptions options)
     {
         RunningTest.Needs(TestTier.Redis, "uses a Redis");
@@ -52,7 +52,7 @@ internal static class RedisSource
     private static string? FindProgram() => (Variable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
         .Concat(UsualFolders).Select(folder => Path.Combine(folder, Program)).FirstOrDefault(File.Exists);
 
-    // A daemon may also be there and run only containers for Windows, or be unable to pull the image.
+    // A running daemon might support only Windows containers or be unable to pull the image, so try to start a container.
     private static async Task<bool> DockerWorksAsync()
     {
         try

@@ -5,10 +5,7 @@ using System.Text;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>
-/// A connection that speaks Redis's protocol and nothing more, so that a test sees the store through other eyes than the
-/// client that the product uses.
-/// </summary>
+/// <summary>A minimal RESP client that lets a test inspect Redis independently of the client library that the product uses.</summary>
 public sealed class RespConnection : IAsyncDisposable
 {
     private readonly NetworkStream _stream;
@@ -58,7 +55,7 @@ public sealed class RespConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads a reply that was not asked for, such as a message of a subscription.</summary>
+    /// <summary>Reads an unsolicited reply, such as a pub/sub message.</summary>
     public async Task<RedisReply> ReadAsync()
     {
         using var deadline = new CancellationTokenSource(_deadline);

@@ -1,17 +1,17 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A private server whose user "default" may do no more than a test allows; needs Redis 6 or later.</summary>
+/// <summary>Runs a dedicated server whose default user has only the permissions that a test specifies. Requires Redis 6 or later.</summary>
 public sealed class RestrictedRedis : IAsyncDisposable
 {
     private RestrictedRedis(RedisServer server, RespConnection administrator) => (Server, Administrator) = (server, administrator);
 
-    /// <summary>The server. Its connection string is that of the restricted user.</summary>
+    /// <summary>Gets the server. Its connection string uses the restricted user.</summary>
     public RedisServer Server { get; }
 
-    /// <summary>A connection that may do everything.</summary>
+    /// <summary>Gets a connection that has all permissions.</summary>
     public RespConnection Administrator { get; }
 
-    /// <summary>Starts a server on which the user "default" is not restricted yet.</summary>
+    /// <summary>Starts a server whose default user is initially unrestricted.</summary>
     public static async Task<RestrictedRedis> StartAsync()
     {
         var server = await RedisServer.StartAsync();
@@ -21,7 +21,7 @@ public sealed class RestrictedRedis : IAsyncDisposable
         return new RestrictedRedis(server, administrator);
     }
 
-    /// <summary>Gives the user "default" these rules and no others, and forgets what was refused and counted so far.</summary>
+    /// <summary>Replaces the default user's ACL rules, and resets the ACL log and the command statistics.</summary>
     public async Task AllowOnlyAsync(IEnumerable<string> rules)
     {
         string[] command = ["ACL", "SETUSER", "default", "reset", "on", "nopass", .. rules];
@@ -31,9 +31,9 @@ public sealed class RestrictedRedis : IAsyncDisposable
     }
 
     /// <summary>
-    /// What a script was refused, and any key or channel of the product. The client also tries commands that it can do without; those are left out.
+    /// Returns the ACL log entries for scripts and for the product's keys and channels. Denied optional commands of the client library are excluded.
     /// </summary>
-    /// <param name="prefixes">What keys and channels of the product begin with.</param>
+    /// <param name="prefixes">The prefixes of the product's keys and channels.</param>
     public async Task<IReadOnlyList<string>> RefusedAsync(params string[] prefixes)
     {
         var log = (await Administrator.SendAsync("ACL", "LOG")).Items.Select(entry => entry.ToString());

@@ -1,9 +1,9 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>The password of a Redis user, which a test changes. It is also in a file, behind a link that is replaced, as in Kubernetes.</summary>
+/// <summary>Rotates the password of a Redis user. The password is also stored in a file behind a symbolic link that is replaced, as in Kubernetes.</summary>
 public sealed class RotatingPassword : IDisposable
 {
-    /// <summary>The name of the Redis user. It has all rights.</summary>
+    /// <summary>The name of the Redis user, which has all permissions.</summary>
     public const string User = "locks";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-secret-").FullName;
@@ -13,13 +13,15 @@ public sealed class RotatingPassword : IDisposable
 
     private RotatingPassword(RedisServer[] servers) => _servers = servers;
 
-    /// <summary>The password that the servers accept.</summary>
+    /// <summary>Gets the password that is currently in the file.</summary>
     public string Current => _current;
 
-    /// <summary>The path of the file.</summary>
+    /// <summary>Gets the path of the password file.</summary>
     public string FilePath => Path.Combine(_folder, "password");
 
-    /// <summary>Creates the user on the servers. Their default user needs a password, because a refused client would otherwise go on as that user.</summary>
+    /// <summary>
+    /// Creates the user on the servers. Their default user must have a password, or a client that fails to authenticate would continue as that user.
+    /// </summary>
     public static async Task<RotatingPassword> CreateAsync(params RedisServer[] servers)
     {
         var password = new RotatingPassword(servers);
@@ -34,7 +36,7 @@ public sealed class RotatingPassword : IDisposable
         await CloseConnectionsAsync();
     }
 
-    /// <summary>Changes the password. Open connections stay logged in.</summary>
+    /// <summary>Changes the password. Open connections remain authenticated.</summary>
     public async Task ChangeAsync()
     {
         var next = $"pass,word {++_version}";

@@ -2,7 +2,7 @@ using Xunit.v3;
 
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>For tests of the tier Redis that use what Garnet lacks, such as <c>CONFIG</c>, <c>ACL</c> or the statistics of commands.</summary>
+/// <summary>Marks Redis-tier tests that use features that Garnet lacks, such as <c>CONFIG</c>, <c>ACL</c>, or command statistics.</summary>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class NotOnGarnetAttribute : Attribute, ITraitAttribute
 {

@@ -2,18 +2,18 @@ using Xunit;
 
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>Keeps declarations true. Whatever starts a server or a process says here which tier that takes.</summary>
+/// <summary>Enforces the tier of the current test. Code that starts a server or a process calls this class with the tier that it requires.</summary>
 public static class RunningTest
 {
-    /// <summary>Null outside of a test and of its class's fixtures, as in the benchmarks.</summary>
+    /// <summary>Gets the traits of the current test or class fixture, or null outside a test, such as in a benchmark.</summary>
     private static IReadOnlyDictionary<string, IReadOnlyCollection<string>>? Traits =>
         TestContext.Current.TestCase?.Traits ?? TestContext.Current.TestClass?.Traits;
 
     internal static bool IsNotForGarnet => Traits?.ContainsKey(NotOnGarnetAttribute.Trait) == true;
 
-    /// <summary>Fails the test if its tier is lower.</summary>
-    /// <param name="tier">The least tier.</param>
-    /// <param name="action">The rest of the sentence "This test …".</param>
+    /// <summary>Fails the test if its tier is lower than required.</summary>
+    /// <param name="tier">The minimum tier.</param>
+    /// <param name="action">The action that requires the tier, such as "starts a program".</param>
     public static void Needs(TestTier tier, string action)
     {
         if (!IsAtLeast(tier))

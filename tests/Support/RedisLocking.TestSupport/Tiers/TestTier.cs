@@ -1,17 +1,17 @@
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>What a test needs. <c>dotnet test</c> runs the first two tiers.</summary>
+/// <summary>Specifies what a test requires. <c>dotnet test</c> runs the first two tiers.</summary>
 public enum TestTier
 {
-    /// <summary>Only the SDK.</summary>
+    /// <summary>The test requires only the SDK.</summary>
     Unit,
 
-    /// <summary>One Redis, which stays up.</summary>
+    /// <summary>The test requires one Redis server that keeps running.</summary>
     Redis,
 
-    /// <summary>Linux, other programs, several servers, signals or real timers.</summary>
+    /// <summary>The test requires Linux, other programs, multiple servers, signals, or real timers.</summary>
     System,
 
-    /// <summary>The same, for faults that a seed chooses or for volume.</summary>
+    /// <summary>The test has the requirements of <see cref="System"/>, and injects seeded faults or generates high load.</summary>
     Campaign,
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>The attributes with which a test class declares its tier, as in <c>[Tier.Unit]</c>. A method may declare a higher one.</summary>
+/// <summary>Contains the attributes that declare the tier of a test class, such as <c>[Tier.Unit]</c>. A method can declare a higher tier.</summary>
 public static class Tier
 {
     /// <inheritdoc cref="TestTier.Unit"/>

@@ -2,7 +2,7 @@ using Xunit.v3;
 
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>Sets the trait by which the commands choose their tests.</summary>
+/// <summary>Sets the trait that test commands use to filter tests by tier.</summary>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
 public abstract class TierAttribute(TestTier tier) : Attribute, ITraitAttribute
 {

@@ -3,7 +3,7 @@ using Xunit.v3;
 
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>Fails each test of a class without a tier. Directory.Build.props puts it on every assembly of tests.</summary>
+/// <summary>Fails every test whose class has no tier. Directory.Build.props applies this attribute to every test assembly.</summary>
 [AttributeUsage(AttributeTargets.Assembly)]
 public sealed class TierIsDeclaredAttribute : BeforeAfterTestAttribute
 {

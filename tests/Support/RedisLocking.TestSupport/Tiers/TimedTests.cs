@@ -5,7 +5,10 @@ using Xunit.v3;
 
 namespace RedisLocking.TestSupport.Tiers;
 
-/// <summary>A fact of a contract that lets time pass. In memory that moves a clock. On Redis it takes real time, so there its tier is System.</summary>
+/// <summary>
+/// Marks a contract test that requires time to pass. In-memory implementations advance a fake clock. Redis requires real time, so the test runs in
+/// the System tier for Redis.
+/// </summary>
 [XunitTestCaseDiscoverer(typeof(Discoverer))]
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class TimedFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
@@ -14,7 +17,7 @@ public sealed class TimedFactAttribute([CallerFilePath] string? sourceFilePath =
     public sealed class Discoverer() : TimedDiscoverer(new FactDiscoverer());
 }
 
-/// <summary>The same as <see cref="TimedFactAttribute"/>, for a theory.</summary>
+/// <summary>The equivalent of <see cref="TimedFactAttribute"/> for a theory.</summary>
 [XunitTestCaseDiscoverer(typeof(Discoverer))]
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class TimedTheoryAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
@@ -23,7 +26,7 @@ public sealed class TimedTheoryAttribute([CallerFilePath] string? sourceFilePath
     public sealed class Discoverer() : TimedDiscoverer(new TheoryDiscoverer());
 }
 
-/// <summary>Raises the cases of the tier Redis to System.</summary>
+/// <summary>Promotes test cases from the Redis tier to the System tier.</summary>
 public abstract class TimedDiscoverer(IXunitTestCaseDiscoverer inner) : IXunitTestCaseDiscoverer
 {
     public async ValueTask<IReadOnlyCollection<IXunitTestCase>> Discover(

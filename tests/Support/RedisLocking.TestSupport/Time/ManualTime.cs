@@ -19,7 +19,7 @@ public sealed class ManualTime : TimeProvider
     private TimeSpan _wallClockOffset;
     private long _sequence;
 
-    /// <summary>Starts the clock at the given time; by default at the start of the year 2030.</summary>
+    /// <summary>Initializes the clock to the specified time. The default is January 1, 2030.</summary>
     public ManualTime(DateTimeOffset? start = null) =>
         _start = (start ?? new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero)).ToUniversalTime();
 
@@ -29,7 +29,7 @@ public sealed class ManualTime : TimeProvider
     /// <inheritdoc/>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    /// <summary>How many timers wait to fire. A test asserts 0 to see that nothing was left behind.</summary>
+    /// <summary>Gets the number of pending timers. Tests assert that it's zero to detect leaks.</summary>
     public int ArmedTimers
     {
         get
@@ -54,7 +54,7 @@ public sealed class ManualTime : TimeProvider
     }
 
     /// <inheritdoc/>
-    /// <remarks>A timer that is due at once fires on the thread pool, like a real one, and not inside this call.</remarks>
+    /// <remarks>A timer that is due immediately fires on the thread pool, like a real timer, rather than during this call.</remarks>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         ArgumentNullException.ThrowIfNull(callback);
@@ -63,8 +63,8 @@ public sealed class ManualTime : TimeProvider
         return timer;
     }
 
-    /// <summary>Moves time on, and fires what falls due until then.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The step is below zero: no clock of this kind goes back.</exception>
+    /// <summary>Advances the clock and fires the timers that become due.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
@@ -76,20 +76,20 @@ public sealed class ManualTime : TimeProvider
             due.Fire();
     }
 
-    /// <summary>Steps the time of day alone, as an administrator or NTP would: timestamps and timers do not notice.</summary>
+    /// <summary>Adjusts only the wall clock, as an administrator or NTP would. Timestamps and timers aren't affected.</summary>
     public void StepWallClock(TimeSpan by)
     {
         lock (_gate)
             _wallClockOffset += by;
     }
 
-    /// <summary>Returns when that many timers wait, so that a test advances only once the code under test has armed its own.</summary>
+    /// <summary>Waits until the specified number of timers is pending, so that a test doesn't advance the clock too early.</summary>
     public Task UntilArmedAsync(int timers = 1) =>
         Eventually.BecomesTrueAsync(() => ArmedTimers >= timers, $"{timers} timers were armed", Patience);
 
     /// <summary>
-    /// Lets time creep, at a tenth of its pace, until the task has ended: for code under test that pauses between attempts
-    /// while something real, such as a connection, comes back in its own time.
+    /// Advances the clock at one tenth of real time until the task completes. Use this method for code that delays between retries while it waits for
+    /// a real event, such as a reconnection.
     /// </summary>
     public async Task<T> CreepUntilAsync<T>(Task<T> task)
     {
@@ -99,7 +99,7 @@ public sealed class ManualTime : TimeProvider
         return await task;
     }
 
-    /// <summary>Arms a timer, or disarms it when there is no time to wait for.</summary>
+    /// <summary>Arms a timer, or disarms it if the due time is infinite.</summary>
     internal void Schedule(ManualTimer timer, TimeSpan dueTime, TimeSpan period)
     {
         lock (_gate)
@@ -141,7 +141,7 @@ public sealed class ManualTime : TimeProvider
         }
     }
 
-    // Another thread may have advanced further meanwhile; time never goes back.
+    // Never move the clock backward. Another thread might have advanced it further.
     private void MoveTo(TimeSpan elapsed) => _elapsed = elapsed > _elapsed ? elapsed : _elapsed;
 
     private void Arm(ManualTimer timer, TimeSpan due)

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>One timer of a <see cref="ManualTime"/>, which owns and guards everything here that changes.</summary>
+/// <summary>Represents a timer of a <see cref="ManualTime"/>, which updates the timer's schedule under its lock.</summary>
 internal sealed class ManualTimer : ITimer
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
@@ -9,7 +9,7 @@ internal sealed class ManualTimer : ITimer
     private readonly TimerCallback _callback;
     private readonly object? _state;
 
-    // A real timer runs its callback in the context that made it, not in that of whoever moves the clock.
+    // Like a real timer, run the callback in the context that created the timer, not in the context that advances the clock.
     private readonly ExecutionContext? _context = ExecutionContext.Capture();
     private volatile bool _disposed;
 
@@ -24,7 +24,7 @@ internal sealed class ManualTimer : ITimer
 
     public TimeSpan Period { get; set; }
 
-    /// <summary>Tells timers of one due time apart: armed first, fired first.</summary>
+    /// <summary>Gets or sets the sequence number. Timers with the same due time fire in the order in which they were armed.</summary>
     public long Sequence { get; set; }
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
@@ -65,6 +65,6 @@ internal sealed class ManualTimer : ITimer
     private static void Check(TimeSpan value, string argument)
     {
         if (value != Timeout.InfiniteTimeSpan && (value < TimeSpan.Zero || value > Longest))
-            throw new ArgumentOutOfRangeException(argument, value, "A timer takes 0 up to 49 days, or Timeout.InfiniteTimeSpan.");
+            throw new ArgumentOutOfRangeException(argument, value, "The value must be between 0 and 49 days, or Timeout.InfiniteTimeSpan.");
     }
 }

@@ -1,18 +1,18 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>A cron expression, and the same as a plain condition.</summary>
-/// <param name="Expression">The expression.</param>
-/// <param name="IsInterval">Whether it is also due in the second pass of an hour that the clocks repeat.</param>
-/// <param name="MatchesTime">Gets the hour and the minute.</param>
-/// <param name="MatchesDay">Null for every day.</param>
+/// <summary>Pairs a cron expression with equivalent predicates.</summary>
+/// <param name="Expression">The cron expression.</param>
+/// <param name="IsInterval">Whether the schedule also occurs during the second pass of an hour that repeats when clocks go back.</param>
+/// <param name="MatchesTime">A predicate for the hour and minute.</param>
+/// <param name="MatchesDay">A predicate for the day, or null to match every day.</param>
 public sealed record PlainSchedule(string Expression, bool IsInterval, Func<int, int, bool> MatchesTime, Func<DateTime, bool>? MatchesDay = null);
 
-/// <summary>The oracle for schedules: it looks at the clock on the wall in each minute of 2027 and 2028.</summary>
+/// <summary>A test oracle that finds occurrences by checking the local time of every minute in 2027 and 2028.</summary>
 public sealed class MinuteWalk
 {
     private const int MinutesOfDay = 24 * 60, Days = 731;
 
-    // The offset of each minute, in minutes.
+    // The UTC offset, in minutes, at each minute.
     private readonly int[] _offsets = new int[Days * MinutesOfDay];
 
     private MinuteWalk(TimeZoneInfo zone, int[] hourly)
@@ -47,10 +47,10 @@ public sealed class MinuteWalk
 
     public TimeZoneInfo Zone { get; }
 
-    /// <summary>The moments at which the clocks change.</summary>
+    /// <summary>Gets the times at which the UTC offset changes.</summary>
     public IReadOnlyList<DateTimeOffset> Changes { get; }
 
-    /// <summary>A walk for each zone of the machine, but only one for zones whose clocks agree in each hour of the two years.</summary>
+    /// <summary>Returns an oracle for each system time zone, skipping zones that match a previous zone in every hour of the two years.</summary>
     public static IEnumerable<MinuteWalk> OfAllZones()
     {
         var seen = new HashSet<string>();
@@ -59,24 +59,25 @@ public sealed class MinuteWalk
             int[] hourly = [.. Enumerable.Range(0, (Days * 24) + 1).Select(hour => OffsetAt(zone, hour * 60))];
             var changes = Enumerable.Range(0, hourly.Length).Where(hour => hour == 0 || hourly[hour] != hourly[hour - 1]);
 
-            // Ireland has the clocks of Britain, but calls its winter the exception.
+            // Ireland has the same offsets as Britain, but defines winter time as the adjustment.
             if (seen.Add($"{zone.BaseUtcOffset} {zone.IsDaylightSavingTime(Start)} {string.Join(' ', changes.Select(hour => (hour, hourly[hour])))}"))
                 yield return new MinuteWalk(zone, hourly);
         }
     }
 
-    /// <summary>The occurrences after <see cref="Start"/> and up to <see cref="End"/>.</summary>
+    /// <summary>Returns the occurrences after <see cref="Start"/>, up to and including <see cref="End"/>.</summary>
     public IReadOnlyList<DateTimeOffset> Find(PlainSchedule schedule)
     {
         ArgumentNullException.ThrowIfNull(schedule);
         bool[] times = [.. Enumerable.Range(0, MinutesOfDay).Select(minute => schedule.MatchesTime(minute / 60, minute % 60))];
-        var (found, latestShown) = (new List<DateTimeOffset>(), _offsets[0]);
+        var found = new List<DateTimeOffset>();
+        var latestShown = _offsets[0];
         for (var minute = 1; minute < _offsets.Length; minute++)
         {
             var shown = minute + _offsets[minute];
             var isDue = shown <= latestShown && schedule.IsInterval && Matches(shown);
 
-            // More than one step if the clocks have jumped forward.
+            // This loop runs more than once when clocks go forward.
             while (latestShown < shown)
                 isDue |= Matches(++latestShown);
             if (isDue)

@@ -2,26 +2,26 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A primary and its replica behind one name, as most managed services offer them.</summary>
+/// <summary>Runs a primary and its replica behind one endpoint, like the DNS name of a managed service.</summary>
 public sealed class RedisBehindOneName : IAsyncDisposable
 {
-    /// <summary>The key that is written to find out whether the replica follows.</summary>
+    /// <summary>The key that is written to check whether the replica is in sync.</summary>
     public const string ReplicatedKey = "written-before-the-wait";
 
     private static readonly RedisServerOptions Options = new() { ExtraArguments = ["--repl-diskless-sync-delay", "0"] };
 
     private RedisBehindOneName(RedisServer former, RedisServer next) => (Former, Next, Name) = (former, next, TcpProxy.Start(former.Port));
 
-    /// <summary>The primary at the start.</summary>
+    /// <summary>Gets the server that is initially the primary.</summary>
     public RedisServer Former { get; }
 
-    /// <summary>The replica at the start.</summary>
+    /// <summary>Gets the server that is initially the replica.</summary>
     public RedisServer Next { get; }
 
-    /// <summary>The name, which leads to <see cref="Former"/> at the start.</summary>
+    /// <summary>Gets the proxy that simulates the DNS name. It initially points to <see cref="Former"/>.</summary>
     public TcpProxy Name { get; }
 
-    /// <summary>Starts both servers; the replica follows when this returns.</summary>
+    /// <summary>Starts both servers and waits until the replica is in sync.</summary>
     public static async Task<RedisBehindOneName> StartAsync()
     {
         var redis = new RedisBehindOneName(await RedisServer.StartAsync(Options), await RedisServer.StartAsync(Options));
@@ -29,14 +29,14 @@ public sealed class RedisBehindOneName : IAsyncDisposable
         return redis;
     }
 
-    /// <summary>Lets both servers change their roles without losing a write, and then moves the name. Open connections stay with the former primary.</summary>
+    /// <summary>Swaps the server roles without losing writes, and then redirects the endpoint. Open connections remain on the previous primary.</summary>
     public async Task FailoverAsync()
     {
         await SwapRolesAsync();
         Name.ServerPort = Next.Port;
     }
 
-    /// <summary>Same, but the name stays.</summary>
+    /// <summary>Swaps the server roles without redirecting the endpoint.</summary>
     public async Task SwapRolesAsync()
     {
         await UntilReplicatedAsync(Former);
@@ -44,7 +44,7 @@ public sealed class RedisBehindOneName : IAsyncDisposable
         await FollowAsync(Former, Next);
     }
 
-    /// <summary>Makes the former primary a replica that gets no more changes, and moves the name. It still answers reads.</summary>
+    /// <summary>Fails over, and then stops replication to the previous primary, which continues to serve stale reads.</summary>
     public async Task LeaveFormerBehindAsync()
     {
         await FailoverAsync();
@@ -60,7 +60,7 @@ public sealed class RedisBehindOneName : IAsyncDisposable
         await Next.DisposeAsync();
     }
 
-    /// <summary>Makes one server the replica of the other. It has all writes when this returns.</summary>
+    /// <summary>Makes one server a replica of the other, and waits until it has all writes.</summary>
     public static async Task FollowAsync(RedisServer replica, RedisServer primary)
     {
         await replica.CliAsync("REPLICAOF", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture));

@@ -3,15 +3,15 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A Cluster whose primaries share the slots evenly. By default there are three, with a replica each.</summary>
+/// <summary>Runs a Redis Cluster whose primaries share the slots evenly. By default, there are three primaries with one replica each.</summary>
 public sealed class RedisCluster : IAsyncDisposable
 {
-    /// <summary>How many slots a cluster has.</summary>
+    /// <summary>The number of hash slots in a cluster.</summary>
     public const int Slots = 16_384;
 
     private static readonly TimeSpan BetweenElections = TimeSpan.FromSeconds(10);
 
-    // The nodes are quick only while a test waits for them, so that a busy machine does not look like a failure.
+    // The short timeout is used only while a test waits for a failover, so that a busy machine isn't mistaken for a node failure.
     private static readonly TimeSpan Quick = TimeSpan.FromSeconds(2), Patient = TimeSpan.FromMinutes(1);
 
     private readonly List<RedisServer> _nodes = [];
@@ -21,14 +21,14 @@ public sealed class RedisCluster : IAsyncDisposable
 
     private RedisCluster(int primaries, TimeSpan nodeTimeout) => (_primaries, _nodeTimeout) = (primaries, nodeTimeout);
 
-    /// <summary>All nodes, those that were primaries at first before their replicas.</summary>
+    /// <summary>Gets all nodes: the initial primaries, followed by their replicas.</summary>
     public IReadOnlyList<RedisServer> Nodes => _nodes;
 
-    /// <summary>All of them in StackExchange.Redis's notation, so that a client finds the cluster whichever of them is down.</summary>
+    /// <summary>Gets a StackExchange.Redis connection string that lists all nodes, so a client can connect while any node is down.</summary>
     public string ConnectionString => string.Join(',', _nodes.Select(node => node.Endpoint));
 
-    /// <summary>Starts all of them; when this returns, every node says that the cluster is well and every replica follows.</summary>
-    /// <exception cref="TimeoutException">They did not come together.</exception>
+    /// <summary>Starts the cluster, and waits until every node reports a healthy state and every replica is connected.</summary>
+    /// <exception cref="TimeoutException">The cluster didn't form in time.</exception>
     public static async Task<RedisCluster> StartAsync()
     {
         var cluster = await StartFailingOverAsync();
@@ -36,13 +36,13 @@ public sealed class RedisCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>The same, but the nodes replace a primary that is silent for two seconds. On a busy machine, that can be any.</summary>
+    /// <summary>Starts a cluster that replaces a primary after two seconds without a response. On a busy machine, this can happen to any primary.</summary>
     public static Task<RedisCluster> StartFailingOverAsync() => StartAsync(primaries: 3, withReplicas: true, nodeTimeout: Quick);
 
     /// <inheritdoc cref="StartAsync()"/>
-    /// <param name="primaries">How many primaries share the slots.</param>
-    /// <param name="withReplicas">Whether each has a replica.</param>
-    /// <param name="nodeTimeout">How long a node may be silent before the others replace it.</param>
+    /// <param name="primaries">The number of primaries.</param>
+    /// <param name="withReplicas">Whether each primary has a replica.</param>
+    /// <param name="nodeTimeout">How long a node can be unresponsive before it's replaced.</param>
     public static async Task<RedisCluster> StartAsync(int primaries, bool withReplicas, TimeSpan nodeTimeout)
     {
         RunningTest.Needs(TestTier.System, "uses a Cluster");
@@ -62,17 +62,17 @@ public sealed class RedisCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns when every node that runs says that all slots are served.</summary>
-    public Task UntilWellAsync() => EachAsync("every node says that the cluster is well", async node =>
+    /// <summary>Waits until every running node reports that all slots are served.</summary>
+    public Task UntilWellAsync() => EachAsync("every node reports a healthy cluster", async node =>
     {
         var info = RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"));
         return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Text(Slots) && info["cluster_size"] == Text(_primaries);
     });
 
-    /// <summary>The slot in which a key stands.</summary>
+    /// <summary>Returns the hash slot of a key.</summary>
     public async Task<int> SlotOfAsync(string key) => (int)(await Running().CliAsync("CLUSTER", "KEYSLOT", key)).Number;
 
-    /// <summary>The node that serves a slot, as the nodes that run see it.</summary>
+    /// <summary>Returns the primary that serves a slot, according to a running node.</summary>
     public async Task<RedisServer> PrimaryOfAsync(int slot)
     {
         var ranges = await Running().CliAsync("CLUSTER", "SLOTS");
@@ -80,22 +80,22 @@ public sealed class RedisCluster : IAsyncDisposable
         return _nodes.Single(node => node.Port == range.Items[2].Items[1].Number);
     }
 
-    /// <summary>The replica that follows a primary.</summary>
+    /// <summary>Returns the replica of a primary.</summary>
     public async Task<RedisServer> ReplicaOfAsync(RedisServer primary)
     {
-        // After a failover, a primary learns of its new replica only by gossip.
+        // After a failover, a primary discovers its new replica only through gossip.
         RedisReply replicas = null!;
         await Eventually.BecomesTrueAsync(async () => (replicas = await primary.CliAsync("CLUSTER", "REPLICAS", _ids[primary])).Items.Count > 0, "a primary knows its replica");
         var id = replicas.Texts.Single()!.Split(' ')[0];
         return _nodes.Single(node => _ids[node] == id);
     }
 
-    /// <summary>Has a replica take its primary's place in agreement with it, so that no write is lost. Returns the new primary.</summary>
+    /// <summary>Performs a coordinated failover, which loses no writes, and returns the new primary.</summary>
     public async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
         var replica = await ReplicaOfAsync(primary);
 
-        // Redis gives up the request after 5 s, for example if the voters have not yet heard of the replica.
+        // Redis abandons the failover after 5 seconds, for example if the voting nodes haven't discovered the replica yet.
         Stopwatch? sinceRequest = null;
         await Eventually.BecomesTrueAsync(
             async () =>
@@ -110,14 +110,14 @@ public sealed class RedisCluster : IAsyncDisposable
 
                 return false;
             },
-            "a replica took the place of its primary", Patience.ForWork);
+            "a replica replaced its primary", Patience.ForWork);
         await PromotedAsync(replica);
         return replica;
     }
 
-    /// <summary>Kills a primary and returns its replica when that has its slots. Writes that it had not received are lost.</summary>
-    /// <param name="primary">The primary.</param>
-    /// <param name="atOnce">Whether the replica takes over without waiting for the other nodes to notice the failure.</param>
+    /// <summary>Kills a primary and returns its replica after the promotion. Writes that weren't replicated are lost.</summary>
+    /// <param name="primary">The primary to kill.</param>
+    /// <param name="atOnce">Whether the replica takes over without waiting for the other nodes to detect the failure.</param>
     public async Task<RedisServer> FailoverAsync(RedisServer primary, bool atOnce = false)
     {
         var replica = await ReplicaOfAsync(primary);
@@ -137,7 +137,9 @@ public sealed class RedisCluster : IAsyncDisposable
         await migration.FinishAsync();
     }
 
-    /// <summary>Opens a slot for its move and moves nothing yet: until it is finished, clients meet ASK for keys that are not there any more.</summary>
+    /// <summary>
+    /// Starts a slot migration without moving any keys. Until the migration finishes, clients receive ASK for keys that aren't on the source node.
+    /// </summary>
     public async Task<SlotMigration> BeginMigrationAsync(int slot, RedisServer to)
     {
         var from = await PrimaryOfAsync(slot);
@@ -146,7 +148,7 @@ public sealed class RedisCluster : IAsyncDisposable
         return new SlotMigration(slot, from, to, _ids[to]);
     }
 
-    /// <summary>How often the nodes have answered TRYAGAIN.</summary>
+    /// <summary>Returns the number of TRYAGAIN errors that the nodes have returned.</summary>
     public async Task<long> CountTryAgainAsync()
     {
         const string Counted = "errorstat_TRYAGAIN:count=";
@@ -160,7 +162,7 @@ public sealed class RedisCluster : IAsyncDisposable
         return said;
     }
 
-    /// <summary>Stops all of them.</summary>
+    /// <summary>Stops all nodes.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var node in _nodes)
@@ -216,7 +218,7 @@ public sealed class RedisCluster : IAsyncDisposable
         await UntilWellAsync();
         foreach (var replica in _nodes.Skip(_primaries))
             await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
-        await EachAsync("every node has heard of every replica", async node =>
+        await EachAsync("every node has discovered every replica", async node =>
             (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Count(line => line.Contains("slave")) == _nodes.Count - _primaries);
     }
 

@@ -5,7 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A server that speaks TLS on a port of its own, with a certificate made for it that no machine trusts; the harness still speaks to it in the clear.</summary>
+/// <summary>
+/// Runs a server that accepts TLS on a separate port with an untrusted, self-signed certificate. Test helpers still use the unencrypted port.
+/// </summary>
 public sealed class RedisTls : IAsyncDisposable
 {
     private readonly string _folder;
@@ -16,25 +18,26 @@ public sealed class RedisTls : IAsyncDisposable
         _folder = folder;
     }
 
-    /// <summary>The server.</summary>
+    /// <summary>Gets the server.</summary>
     public RedisServer Server { get; }
 
-    /// <summary>What it shows to clients, who must be told to trust it.</summary>
+    /// <summary>Gets the server certificate, which clients must be configured to trust.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>Where it speaks TLS.</summary>
+    /// <summary>Gets the TLS port.</summary>
     public int Port { get; }
 
-    /// <summary>The endpoint in StackExchange.Redis's notation.</summary>
+    /// <summary>Gets a StackExchange.Redis connection string for the TLS port.</summary>
     public string ConnectionString => $"127.0.0.1:{Port.ToString(CultureInfo.InvariantCulture)},ssl=true,sslHost=localhost";
 
-    /// <summary>Starts a server; it answers when this returns.</summary>
+    /// <summary>Starts a server and waits until it responds.</summary>
     public static async Task<RedisTls> StartAsync()
     {
         var folder = Directory.CreateTempSubdirectory("redis-locking-tls-").FullName;
         try
         {
-            var (certificate, key) = (Path.Combine(folder, "redis.crt"), Path.Combine(folder, "redis.key"));
+            var certificate = Path.Combine(folder, "redis.crt");
+            var key = Path.Combine(folder, "redis.key");
             var made = MakeCertificate(certificate, key);
             var port = LoopbackPort.Pick();
             var server = await RedisServer.StartAsync(new RedisServerOptions
@@ -54,7 +57,7 @@ public sealed class RedisTls : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the server and deletes its key.</summary>
+    /// <summary>Stops the server and deletes its private key.</summary>
     public async ValueTask DisposeAsync()
     {
         await Server.DisposeAsync();
@@ -70,7 +73,7 @@ public sealed class RedisTls : IAsyncDisposable
         names.AddDnsName("localhost");
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        // Without these nobody who is given it as an authority takes it for one.
+        // Clients require these extensions to accept the certificate as a certificate authority.
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, pathLengthConstraint: 0, critical: true));
         var identifier = new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false);
         request.CertificateExtensions.Add(identifier);

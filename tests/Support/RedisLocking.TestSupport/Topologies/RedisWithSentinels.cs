@@ -4,12 +4,12 @@ using System.Globalization;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// A primary, two replicas and three Sentinels. They replace the primary only while a test waits for that, because on a busy machine
-/// they would also replace one that still runs.
+/// Runs a primary, two replicas, and three Sentinels. Automatic failover is enabled only while a test waits for it, because the Sentinels could
+/// replace a healthy primary on a busy machine.
 /// </summary>
 public sealed class RedisWithSentinels : IAsyncDisposable
 {
-    /// <summary>The name by which Sentinels know the primary.</summary>
+    /// <summary>The service name that the Sentinels use for the primary.</summary>
     public const string ServiceName = "locking";
 
     private static readonly TimeSpan Quick = TimeSpan.FromSeconds(1), Patient = TimeSpan.FromHours(1);
@@ -27,25 +27,25 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         _sentinelPassword = sentinelsToo ? password : null;
     }
 
-    /// <summary>The server that takes writes, as of the last failover that was waited for.</summary>
+    /// <summary>Gets the primary as of the last awaited failover.</summary>
     public RedisServer Primary => _servers[_primary];
 
-    /// <summary>All three, the first primary first.</summary>
+    /// <summary>Gets the three servers, starting with the initial primary.</summary>
     public IReadOnlyList<RedisServer> Servers => _servers;
 
-    /// <summary>The Sentinels.</summary>
+    /// <summary>Gets the Sentinels.</summary>
     public IReadOnlyList<RedisServer> Sentinels => _sentinels;
 
-    /// <summary>The three servers in StackExchange.Redis's notation: a client that finds the primary among them needs no Sentinel.</summary>
+    /// <summary>Gets a StackExchange.Redis connection string that lists the three servers, so the client finds the primary without Sentinel.</summary>
     public string ConnectionString => string.Join(',', _servers.Select(server => server.Endpoint));
 
-    /// <summary>The Sentinels and the service: the client asks them who the primary is.</summary>
+    /// <summary>Gets a connection string that makes the client query the Sentinels for the primary.</summary>
     public string SentinelConnectionString => $"{string.Join(',', _sentinels.Select(sentinel => sentinel.Endpoint))},serviceName={ServiceName}{(_password is null ? "" : $",password={_password}")}";
 
-    /// <summary>Starts all of them; when this returns, replicas follow and Sentinels know one another and the replicas.</summary>
-    /// <param name="password">What the servers ask for; null: nothing.</param>
-    /// <param name="sentinelsToo">Whether the Sentinels ask for it as well.</param>
-    /// <exception cref="TimeoutException">They did not find each other.</exception>
+    /// <summary>Starts the topology, and waits until the replicas are connected and the Sentinels have discovered all nodes.</summary>
+    /// <param name="password">The password for the servers, or null.</param>
+    /// <param name="sentinelsToo">Whether the Sentinels also require the password.</param>
+    /// <exception cref="TimeoutException">The nodes didn't discover each other in time.</exception>
     public static async Task<RedisWithSentinels> StartAsync(string? password = null, bool sentinelsToo = false)
     {
         RunningTest.Needs(TestTier.System, "uses Sentinels");
@@ -64,8 +64,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     }
 
     /// <summary>
-    /// Kills the primary and returns when Sentinels have promoted a replica, which <see cref="Primary"/> then is, and the other
-    /// follows it. Writes that the promoted one had not received are lost.
+    /// Kills the primary, waits until the Sentinels promote a replica, and updates <see cref="Primary"/>. Writes that weren't replicated are lost.
     /// </summary>
     public async Task FailoverAsync()
     {
@@ -74,7 +73,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         await ReplacedAsync(failed);
     }
 
-    /// <summary>As <see cref="FailoverAsync()"/>, after something was done on the primary of which no replica has heard.</summary>
+    /// <summary>Runs an operation on the primary while replication is interrupted, and then fails over like <see cref="FailoverAsync()"/>.</summary>
     public async Task FailoverAsync(Func<Task> unreplicated)
     {
         var replicas = _servers.Where(server => server != Primary).ToList();
@@ -87,7 +86,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         await ReplacedAsync(failed);
     }
 
-    /// <summary>Has a Sentinel promote a replica while the primary still runs, and returns as <see cref="FailoverAsync()"/> does.</summary>
+    /// <summary>Requests a failover while the primary is still running, and waits for the promotion.</summary>
     public async Task SwitchOverAsync()
     {
         var former = Primary;
@@ -95,17 +94,17 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         await PromotedAsync(former);
     }
 
-    /// <summary>Starts a server that was killed, as a replica of the primary; it follows when this returns.</summary>
+    /// <summary>Restarts a killed server as a replica of the primary, and waits until it's connected.</summary>
     public async Task ReviveAsync(RedisServer server)
     {
         await server.RestartAsync("--replicaof", "127.0.0.1", Text(Primary.Port));
         await Eventually.BecomesTrueAsync(() => server.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
     }
 
-    /// <summary>From now on, a server that is silent for a second counts as down.</summary>
+    /// <summary>Configures the Sentinels to consider a server down after one second without a response.</summary>
     public Task WatchCloselyAsync() => SetDownAfterAsync(Quick);
 
-    /// <summary>From now on, a server that is silent for this time counts as down.</summary>
+    /// <summary>Sets how long a server can be unresponsive before the Sentinels consider it down.</summary>
     public async Task SetDownAfterAsync(TimeSpan silence)
     {
         if (silence == _downAfter)
@@ -115,14 +114,14 @@ public sealed class RedisWithSentinels : IAsyncDisposable
             await sentinel.CliAsync("SENTINEL", "SET", ServiceName, "down-after-milliseconds", Text((int)silence.TotalMilliseconds));
     }
 
-    /// <summary>Ends all failovers, and returns when only one server takes writes.</summary>
+    /// <summary>Disables automatic failover, and waits until exactly one server is the primary.</summary>
     public async Task SettleAsync()
     {
         await SetDownAfterAsync(Patient);
         await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", Patience.ForWork);
     }
 
-    /// <summary>Returns when Sentinels name another primary than this one, and it takes writes.</summary>
+    /// <summary>Waits until the Sentinels report a different primary and that server has the primary role.</summary>
     public async Task PromotedAsync(RedisServer former)
     {
         RedisServer? promoted = null;
@@ -132,7 +131,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         _primary = _servers.IndexOf(promoted!);
     }
 
-    /// <summary>Watches the replicas until one of them says that it is a primary; returns it, and the timestamp of the moment before it was asked.</summary>
+    /// <summary>Polls the replicas until one reports that it's a primary. Returns that server and the timestamp from just before the poll.</summary>
     public async Task<(RedisServer Promoted, long At)> SeePromotionAsync()
     {
         using var seen = new CancellationTokenSource();
@@ -142,7 +141,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         return first;
     }
 
-    /// <summary>Stops all of them.</summary>
+    /// <summary>Stops all servers and Sentinels.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var one in _sentinels.Concat(_servers))
@@ -159,7 +158,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     private async Task StartServersAsync()
     {
-        // Replicas are synchronized at once, not after the usual wait for company.
+        // Start replica synchronization immediately instead of waiting for more replicas to connect.
         string[] common = ["--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"];
         if (_password is not null)
             common = [.. common, "--masterauth", _password];
@@ -191,7 +190,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
             await Eventually.BecomesTrueAsync(() => KnowsAllAsync(sentinel), "a Sentinel knows the others and the replicas", Patience.ForWork);
     }
 
-    // A Sentinel that promotes a server closes its clients' connections.
+    // A Sentinel closes a server's client connections when it promotes the server, so reconnect after a failure.
     private static async Task<(RedisServer, long)> WatchAsync(RedisServer replica, CancellationToken enough)
     {
         while (true)

@@ -4,16 +4,16 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A database that records what its fenced transactions are asked to do, and keeps their answers only with the commit.</summary>
-/// <param name="answers">Where committed answers go.</param>
+/// <summary>A fake database that records the steps of its fenced transactions and stores their responses only on commit.</summary>
+/// <param name="answers">The store for committed responses.</param>
 internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
 {
     private readonly ConcurrentQueue<string> _steps = new();
 
-    /// <summary>The steps so far. Those of a named database begin with its name.</summary>
+    /// <summary>Gets the recorded steps. Steps of a named database are prefixed with its name.</summary>
     public string Steps => string.Join(", ", _steps);
 
-    /// <summary>Runs before a step has its effect. It can throw, or wait.</summary>
+    /// <summary>Gets callbacks, by step name, that run before the step takes effect. A callback can throw or wait.</summary>
     public ConcurrentDictionary<string, Func<Task>> Before { get; } = new();
 
     public void FailOnce(string step, Exception failure) => Before[step] = () =>
@@ -84,7 +84,7 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
 }
 
 /// <summary>Runs a handler in a transaction of the <see cref="RecordedDatabase"/>.</summary>
-/// <param name="database">Tells a second database from the first.</param>
+/// <param name="database">A name that distinguishes a second database from the first.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class FencedAttribute(string? database = null) : Attribute, IFencedWork
 {
@@ -98,7 +98,7 @@ internal sealed class FencedAttribute(string? database = null) : Attribute, IFen
         services.GetRequiredService<RecordedDatabase>().RunAsync(database is null ? "" : $"{database} ", work);
 }
 
-/// <summary>An error of the <see cref="RecordedDatabase"/>.</summary>
+/// <summary>Represents an error from the <see cref="RecordedDatabase"/>.</summary>
 internal sealed class RecordedDatabaseException(bool isTransient = true, string? sqlState = null) : DbException("The database failed.")
 {
     public override bool IsTransient => isTransient;

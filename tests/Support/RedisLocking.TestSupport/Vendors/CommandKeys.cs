@@ -2,16 +2,16 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Which words of a command are keys, and in which hash slot a key is. <c>commands.lua</c> does the same inside scripts.</summary>
+/// <summary>Identifies the keys of a command and their hash slots. <c>commands.lua</c> does the same inside scripts.</summary>
 internal static class CommandKeys
 {
-    /// <summary>Every argument of these is a key.</summary>
+    /// <summary>The commands whose arguments are all keys.</summary>
     public static readonly string[] OnlyKeys = ["DEL", "EXISTS", "MGET", "SDIFF", "SINTER", "SUNION", "RENAME", "RENAMENX", "RPOPLPUSH", "TOUCH", "UNLINK", "WATCH"];
 
-    /// <summary>Keys and values alternate.</summary>
+    /// <summary>The commands whose arguments alternate between keys and values.</summary>
     public static readonly string[] KeysAndValues = ["MSET", "MSETNX"];
 
-    /// <summary>The first argument of every other command is its key.</summary>
+    /// <summary>The commands that have no keys. For commands in none of these lists, the first argument is the key.</summary>
     public static readonly string[] WithoutKeys =
     [
         "ACL", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "KEYS", "PING", "PUBLISH", "PUBSUB", "SCAN", "SCRIPT", "SELECT", "WAIT",
@@ -19,7 +19,7 @@ internal static class CommandKeys
 
     public static bool IsScript(string name) => name is "EVAL" or "EVALSHA" or "EVAL_RO" or "EVALSHA_RO";
 
-    /// <summary>The keys of a command whose name is in upper case.</summary>
+    /// <summary>Returns the keys of a command. The command name must be uppercase.</summary>
     public static IEnumerable<string> Of(string[] words) => words[0] switch
     {
         var name when IsScript(name) => words.Skip(3).Take(int.TryParse(words.ElementAtOrDefault(2), CultureInfo.InvariantCulture, out var count) ? count : 0),
@@ -29,7 +29,7 @@ internal static class CommandKeys
         _ => words.Skip(1).Take(1),
     };
 
-    /// <summary>CRC-16/XMODEM of the hash tag, as the Cluster specification defines it.</summary>
+    /// <summary>Returns the hash slot, based on the CRC-16/XMODEM of the hash tag as the Redis Cluster specification defines it.</summary>
     public static int SlotOf(string key)
     {
         var crc = 0;
@@ -43,7 +43,7 @@ internal static class CommandKeys
         return crc % RedisCluster.Slots;
     }
 
-    /// <summary>The part of a key that is hashed.</summary>
+    /// <summary>Returns the part of a key that is hashed.</summary>
     public static string TagOf(string key)
     {
         var start = key.IndexOf('{', StringComparison.Ordinal) + 1;

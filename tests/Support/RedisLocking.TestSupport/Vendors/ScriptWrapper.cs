@@ -3,15 +3,15 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Puts rules between a script and its server. They stand at the start of the first line, so that all lines keep their numbers.</summary>
+/// <summary>Wraps a script with code that enforces vendor rules. The code is inserted at the start of the first line to preserve line numbers.</summary>
 internal static partial class ScriptWrapper
 {
     private static readonly ConcurrentDictionary<string, string> Files = [];
 
-    /// <summary>A statement that adds the rule of a file. The file gets the arguments as <c>...</c>.</summary>
+    /// <summary>Returns a Lua statement that adds the rule in a file. The file receives the arguments as <c>...</c>.</summary>
     public static string Rule(string file, params string[] arguments) => $"send = (function(...) {OneLine(file)} end)({string.Join(", ", arguments)});";
 
-    /// <summary>A Lua table with these texts as its keys.</summary>
+    /// <summary>Returns a Lua table that has the specified strings as keys.</summary>
     public static string SetOf(IEnumerable<string> texts) => $"{{ {string.Join(", ", texts.Select(text => $"['{text}'] = true"))} }}";
 
     public static string Wrap(string script, IEnumerable<VendorRule> rules)
@@ -28,14 +28,14 @@ internal static partial class ScriptWrapper
         return script[..body] + wrapper + Call().Replace(script[body..], "coroutine.wrap($&)");
     }
 
-    // So these files can have comments only in lines of their own.
+    // The lines are joined, so these files can contain only full-line comments.
     private static string OneLine(string file) => Files.GetOrAdd(file, static file =>
     {
         using var reader = new StreamReader(typeof(ScriptWrapper).Assembly.GetManifestResourceStream(file)!);
         return string.Join(' ', reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries).Where(line => !line.StartsWith("--", StringComparison.Ordinal)));
     });
 
-    // Scripts also keep the function in a local of this name.
+    // Scripts can also call the function through a local variable named "call".
     [GeneratedRegex(@"(?<![\w.:]|function\s+)(redis\.)?call(?=\()")]
     private static partial Regex Call();
 }

@@ -4,13 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Applies a vendor's rules to one connection, and hides the changed scripts and the servers' own ports from the client.</summary>
-/// <param name="rules">The rules.</param>
+/// <summary>Applies a vendor's rules to one connection, and hides the rewritten scripts and the real server ports from the client.</summary>
+/// <param name="rules">The rules to apply.</param>
 /// <param name="scripts">The wrapped scripts, which all connections share.</param>
-/// <param name="proxyPorts">For the port of each node of a Cluster, the port of its proxy.</param>
+/// <param name="proxyPorts">A map from the port of each cluster node to the port of its proxy.</param>
 internal sealed partial class VendorConnection(IReadOnlyList<VendorRule> rules, ChangedScripts scripts, IReadOnlyDictionary<string, string> proxyPorts) : IConnectionRewriter
 {
-    // The server gets this in place of a refused command. So the error comes in the right order, and aborts a transaction.
+    // This command is sent in place of a rejected command, so that the error arrives in order and aborts any transaction.
     private const string Unknown = "REFUSED-BY-VENDOR";
 
     private readonly ConcurrentQueue<string> _errors = [];
@@ -53,7 +53,7 @@ internal sealed partial class VendorConnection(IReadOnlyList<VendorRule> rules, 
             _keysOfTransaction.Clear();
     }
 
-    // A hash and a port keep their length, so the length of the text around them stays right.
+    // A replaced hash or port has the same length as the original, so RESP length prefixes remain valid.
     private string RewriteReply(string reply)
     {
         if (reply.StartsWith("-ERR unknown command", StringComparison.Ordinal) && reply.Contains(Unknown, StringComparison.Ordinal) && _errors.TryDequeue(out var error))
@@ -66,7 +66,7 @@ internal sealed partial class VendorConnection(IReadOnlyList<VendorRule> rules, 
     [GeneratedRegex("[0-9a-f]{40}")]
     private static partial Regex Hash();
 
-    // In MOVED, ASK and CLUSTER NODES; in CLUSTER SLOTS; in CLUSTER SHARDS.
+    // Matches a port in MOVED, ASK, CLUSTER NODES, CLUSTER SLOTS, and CLUSTER SHARDS replies.
     [GeneratedRegex(@"(?<=127\.0\.0\.1:|127\.0\.0\.1\r\n:|\nport\r\n:)[0-9]{5}")]
     private static partial Regex Port();
 }

@@ -2,10 +2,10 @@ using static RedisLocking.TestSupport.VendorRule;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>What a client finds at the address of a service.</summary>
+/// <summary>Specifies the topology that a service exposes to clients.</summary>
 public enum VendorTopology
 {
-    /// <summary>One server, whatever is behind it.</summary>
+    /// <summary>A single endpoint that behaves as one server, regardless of how it's implemented.</summary>
     OneServer,
 
     /// <summary>A Cluster of three primaries.</summary>
@@ -15,13 +15,13 @@ public enum VendorTopology
     ClusterOfOne,
 }
 
-/// <summary>The documented rules of a managed service, which <see cref="VendorRedis"/> imitates before a real Redis.</summary>
-/// <param name="Name">Its name for <c>tests/run.sh servers</c>.</param>
-/// <param name="Topology">What a client finds.</param>
-/// <param name="Rules">Its restrictions.</param>
+/// <summary>Describes the documented restrictions of a managed service, which <see cref="VendorRedis"/> simulates in front of a real Redis server.</summary>
+/// <param name="Name">The profile name for <c>tests/run.sh servers</c>.</param>
+/// <param name="Topology">The topology that clients see.</param>
+/// <param name="Rules">The restrictions of the service.</param>
 public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOnlyList<VendorRule> Rules)
 {
-    // All services keep these for themselves.
+    // The administrative commands that all of the managed services block.
     private static readonly VendorRule NoAdministration =
         Refuse("ACL DELUSER", "ACL SETUSER", "BGREWRITEAOF", "BGSAVE", "DEBUG", "MIGRATE", "PSYNC", "REPLICAOF", "SAVE", "SHUTDOWN", "SLAVEOF", "SYNC");
 
@@ -33,21 +33,25 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
         RefuseInScripts("ACL", "INFO"),
     ];
 
-    /// <summary>No rule: the server as it is.</summary>
+    /// <summary>Gets the profile for an unrestricted standalone server.</summary>
     public static VendorProfile Standalone { get; } = new("standalone", VendorTopology.OneServer, []);
 
-    /// <summary>No rule: a Cluster as it is.</summary>
+    /// <summary>Gets the profile for an unrestricted cluster.</summary>
     public static VendorProfile Cluster { get; } = new("cluster", VendorTopology.Cluster, []);
 
-    /// <summary>ElastiCache with cluster mode off (docs.aws.amazon.com/AmazonElastiCache/latest/dg/SupportedCommands.html).</summary>
+    /// <summary>Gets the profile for ElastiCache with cluster mode disabled (docs.aws.amazon.com/AmazonElastiCache/latest/dg/SupportedCommands.html).</summary>
     public static VendorProfile ElastiCache { get; } = new("elasticache", VendorTopology.OneServer, [NoAdministration, Refuse("CONFIG")]);
 
-    /// <summary>ElastiCache with cluster mode on, and MemoryDB (docs.aws.amazon.com/memorydb/latest/devguide/restrictedcommands.html).</summary>
+    /// <summary>
+    /// Gets the profile for ElastiCache with cluster mode enabled and for MemoryDB
+    /// (docs.aws.amazon.com/memorydb/latest/devguide/restrictedcommands.html).
+    /// </summary>
     public static VendorProfile ElastiCacheCluster { get; } = new("elasticache-cluster", VendorTopology.Cluster, ElastiCache.Rules);
 
     /// <summary>
-    /// ElastiCache Serverless, which shows its shards as one node (SupportedCommands.html and BestPractices.Clients.Redis.LuaScripts.html). The
-    /// refusal of TIME is not documented: users reported it in 2024 (github.com/otovo/redis-rate-limiters/pull/11).
+    /// Gets the profile for ElastiCache Serverless, which exposes its shards as one node (SupportedCommands.html and
+    /// BestPractices.Clients.Redis.LuaScripts.html). The rejection of TIME isn't documented, but users reported it in 2024
+    /// (github.com/otovo/redis-rate-limiters/pull/11).
     /// </summary>
     public static VendorProfile ElastiCacheServerless { get; } = new("elasticache-serverless", VendorTopology.ClusterOfOne,
     [
@@ -58,36 +62,44 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
         OtherSlotsAreRefusedInScripts,
     ]);
 
-    /// <summary>Azure Cache for Redis, Basic to Premium, which is a plain Redis (learn.microsoft.com/azure/redis/architecture).</summary>
+    /// <summary>
+    /// Gets the profile for the Basic to Premium tiers of Azure Cache for Redis, which run standard Redis
+    /// (learn.microsoft.com/azure/redis/architecture).
+    /// </summary>
     public static VendorProfile AzureCache { get; } = new("azure-cache", VendorTopology.OneServer, [NoAdministration, Refuse("ACL", "CONFIG")]);
 
-    /// <summary>Redis Cloud and Azure Managed Redis with one shard.</summary>
+    /// <summary>Gets the profile for Redis Cloud and Azure Managed Redis with one shard.</summary>
     public static VendorProfile RedisCloud { get; } = new("redis-cloud", VendorTopology.OneServer, [.. RedisSoftware, Refuse("CLUSTER")]);
 
-    /// <summary>Both with several shards behind one endpoint, Azure's Enterprise policy (redis.io/docs/latest/operate/rs/databases/durability-ha/clustering).</summary>
+    /// <summary>
+    /// Gets the profile for Redis Cloud and Azure Managed Redis (Enterprise policy) with multiple shards behind one endpoint
+    /// (redis.io/docs/latest/operate/rs/databases/durability-ha/clustering).
+    /// </summary>
     public static VendorProfile RedisCloudSharded { get; } = new("redis-cloud-sharded", VendorTopology.OneServer, [.. RedisCloud.Rules, OneSlotForEachCall, OtherSlotsAreMissingInScripts]);
 
-    /// <summary>Both with the OSS Cluster API, Azure's OSS policy. A node that the client sees can have several shards.</summary>
+    /// <summary>Gets the profile for Redis Cloud and Azure Managed Redis (OSS policy) with the OSS Cluster API. A node can have multiple shards.</summary>
     public static VendorProfile RedisCloudCluster { get; } = new("redis-cloud-cluster", VendorTopology.Cluster, [.. RedisSoftware, OtherSlotsAreRefusedInScripts]);
 
-    /// <summary>Memorystore for Redis (cloud.google.com/memorystore/docs/redis/product-constraints).</summary>
+    /// <summary>Gets the profile for Memorystore for Redis (cloud.google.com/memorystore/docs/redis/product-constraints).</summary>
     public static VendorProfile Memorystore { get; } = new("memorystore", VendorTopology.OneServer, [NoAdministration, Refuse("CLIENT", "CONFIG")]);
 
-    /// <summary>Dragonfly's rule for scripts (dragonflydb.io/docs/managing-dragonfly/scripting). Its other differences are not imitated.</summary>
+    /// <summary>
+    /// Gets the profile for Dragonfly's script restriction (dragonflydb.io/docs/managing-dragonfly/scripting). Other differences aren't simulated.
+    /// </summary>
     public static VendorProfile Dragonfly { get; } = new("dragonfly", VendorTopology.OneServer, [DeclaredKeysOnly]);
 
-    /// <summary>No known service: shards behind one endpoint that promise only to keep equal hash tags together.</summary>
+    /// <summary>Gets the profile for a hypothetical sharded service that guarantees only that keys with equal hash tags are on the same shard.</summary>
     public static VendorProfile EqualTags { get; } = new("equal-tags", VendorTopology.OneServer, [OneTagForEachCall, OtherSlotsAreMissingInScripts]);
 
     public static IReadOnlyList<VendorProfile> All { get; } =
         [Standalone, Cluster, ElastiCache, ElastiCacheCluster, ElastiCacheServerless, AzureCache, RedisCloud, RedisCloudSharded, RedisCloudCluster, Memorystore, Dragonfly, EqualTags];
 
-    /// <summary>The profile for the contracts: the one that the environment variable <c>REDIS_TEST_PROFILE</c> names, or <see cref="Standalone"/>.</summary>
+    /// <summary>Gets the profile for contract tests, which <c>REDIS_TEST_PROFILE</c> specifies. The default is <see cref="Standalone"/>.</summary>
     public static VendorProfile Chosen => Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE") is { Length: > 0 } name
         ? All.FirstOrDefault(profile => profile.Name == name) ?? throw new InvalidOperationException($"There is no profile '{name}'. The profiles are: {string.Join(", ", All)}.")
         : Standalone;
 
-    /// <summary>Whether the keys of one call must be in one hash slot.</summary>
+    /// <summary>Gets a value indicating whether the keys of one call must be in the same hash slot.</summary>
     public bool HasSlots => Topology != VendorTopology.OneServer || Rules.Contains(OneSlotForEachCall) || Rules.Contains(OneTagForEachCall);
 
     public override string ToString() => Name;

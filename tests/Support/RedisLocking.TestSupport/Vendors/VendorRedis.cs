@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Real servers behind loopback proxies that apply the rules of a <see cref="VendorProfile"/>.</summary>
+/// <summary>Runs real servers behind loopback proxies that apply the rules of a <see cref="VendorProfile"/>.</summary>
 public sealed class VendorRedis : IAsyncDisposable
 {
     private static readonly RedisServerOptions QuickSync = new() { ExtraArguments = ["--repl-diskless-sync-delay", "0"] };
@@ -17,27 +17,27 @@ public sealed class VendorRedis : IAsyncDisposable
 
     public VendorProfile Profile { get; }
 
-    /// <summary>The one address that the service gives to its users.</summary>
+    /// <summary>Gets the endpoint that the service exposes to clients.</summary>
     public string ConnectionString => $"127.0.0.1:{Port.ToString(CultureInfo.InvariantCulture)}";
 
-    /// <summary>The port of that address.</summary>
+    /// <summary>Gets the port of the service endpoint.</summary>
     public int Port => _proxies.Count > 0 ? _proxies[0].Port : _primaries[0].Port;
 
-    /// <summary>The present primaries. No rule applies to a connection to them.</summary>
+    /// <summary>Gets the current primaries. Rules don't apply to direct connections.</summary>
     public IReadOnlyList<RedisServer> Primaries => _primaries;
 
-    /// <summary>The present replicas, in the order of their primaries.</summary>
+    /// <summary>Gets the current replicas, in the order of their primaries.</summary>
     public IReadOnlyList<RedisServer> Replicas => _replicas;
 
     public IReadOnlyList<RedisServer> Servers => [.. _primaries, .. _replicas];
 
-    /// <summary>One for the address, or one for each node of a Cluster. Without rules there is none, except for a server with a replica.</summary>
+    /// <summary>Gets the proxies: one for a single endpoint, or one per cluster node. Without rules, only a server with a replica has a proxy.</summary>
     public IReadOnlyList<TcpProxy> Proxies => _proxies;
 
     /// <summary>Starts one server with only these rules.</summary>
     public static Task<VendorRedis> StartAsync(params VendorRule[] rules) => StartAsync(VendorProfile.Standalone with { Rules = rules });
 
-    /// <summary>Starts the servers of a profile, with a replica for each primary if it is wanted.</summary>
+    /// <summary>Starts the servers for a profile, optionally with a replica for each primary.</summary>
     public static async Task<VendorRedis> StartAsync(VendorProfile profile, bool withReplicas = false)
     {
         var vendor = new VendorRedis(profile);
@@ -54,7 +54,7 @@ public sealed class VendorRedis : IAsyncDisposable
         }
     }
 
-    /// <summary>Opens a connection to the service's address, as a user would.</summary>
+    /// <summary>Opens a connection to the service endpoint.</summary>
     public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, password: null, TimeSpan.FromSeconds(30));
 
     /// <summary>Kills the primaries, and starts them again without their data.</summary>
@@ -62,7 +62,7 @@ public sealed class VendorRedis : IAsyncDisposable
     {
         foreach (var primary in _primaries)
         {
-            // A server that was a replica has a snapshot under the usual name, which it would load.
+            // Use a new file name. A server that was a replica would otherwise load the snapshot from its synchronization.
             await primary.RestartAsync("--dbfilename", $"{Guid.NewGuid():N}.rdb");
         }
 
@@ -72,8 +72,8 @@ public sealed class VendorRedis : IAsyncDisposable
     }
 
     /// <summary>
-    /// Lets each primary change places with its replica, and loses no write. With one server, new connections then reach the new primary. Open
-    /// ones stay with the former primary, as after the change of a DNS name, until the test drops them.
+    /// Swaps each primary with its replica without losing writes. With a single endpoint, new connections then reach the new primary. As after a DNS
+    /// change, open connections remain on the previous primary until the test drops them.
     /// </summary>
     public async Task FailOverAsync()
     {
@@ -110,7 +110,7 @@ public sealed class VendorRedis : IAsyncDisposable
 
     private async Task StartClusterAsync(bool withReplicas)
     {
-        // Nothing here waits for the nodes to notice a failure, and a busy machine must not look like one.
+        // Use a long node timeout. These tests don't wait for failure detection, and a busy machine must not be mistaken for a failure.
         var primaries = Profile.Topology == VendorTopology.ClusterOfOne ? 1 : 3;
         _cluster = await RedisCluster.StartAsync(primaries, withReplicas, nodeTimeout: TimeSpan.FromSeconds(15));
         _primaries.AddRange(_cluster.Nodes.Take(primaries));
@@ -138,7 +138,7 @@ public sealed class VendorRedis : IAsyncDisposable
 
     private async Task SwitchOverAsync(RedisServer primary, RedisServer replica)
     {
-        // WAIT covers only what was written before the last command of its own connection that was replicated.
+        // WAIT covers only writes up to the last replicated command of its connection, so send a replicated command first.
         await using var connection = await primary.ConnectAsync();
         await connection.SendAsync("PUBLISH", "failover", "now");
         await connection.SendAsync("WAIT", "1", "20000");
@@ -150,7 +150,7 @@ public sealed class VendorRedis : IAsyncDisposable
     private static Task<RedisReply> FollowAsync(RedisServer replica, RedisServer primary) =>
         replica.CliAsync("REPLICAOF", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture));
 
-    // A replica says that it follows a moment before its primary counts it.
+    // A replica reports that it's connected shortly before its primary reports it as online.
     private async Task UntilReplicasFollowAsync()
     {
         foreach (var (primary, replica) in _primaries.Zip(_replicas))

@@ -2,51 +2,54 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>One restriction of a managed service. A <see cref="VendorProfile"/> is a list of them.</summary>
+/// <summary>Represents one restriction of a managed service. A <see cref="VendorProfile"/> contains a list of rules.</summary>
 public sealed partial class VendorRule
 {
     private VendorRule()
     {
     }
 
-    /// <summary>A script must declare a key.</summary>
+    /// <summary>Gets a rule that requires a script to declare at least one key.</summary>
     public static VendorRule NoScriptWithoutKeys { get; } = new()
     {
         Check = call => CommandKeys.IsScript(call.Name) && call.Keys.Count == 0 ? "ERR Lua scripts without any input keys are not supported." : null,
     };
 
     /// <summary>
-    /// The keys of a script, a command or a transaction must be in one hash slot. Outside of a transaction, the six commands that the proxy of
-    /// Redis Software splits are exempt.
+    /// Gets a rule that requires the keys of a script, command, or transaction to be in one hash slot. Outside a transaction, the six commands that
+    /// the Redis Software proxy splits are exempt.
     /// </summary>
     public static VendorRule OneSlotForEachCall { get; } = KeepTogether(CommandKeys.SlotOf);
 
-    /// <summary>The same, but the keys need equal hash tags. That is the worst case of a proxy with a hash of its own.</summary>
+    /// <summary>
+    /// Gets a rule like <see cref="OneSlotForEachCall"/> that requires equal hash tags. This is the worst case for a proxy with a custom hash
+    /// function.
+    /// </summary>
     public static VendorRule OneTagForEachCall { get; } = KeepTogether(CommandKeys.TagOf);
 
     /// <summary>
-    /// A script runs on the shard of its first key, and each slot has a shard of its own, which is the worst case. SCAN and KEYS see only that
-    /// shard. A key of another slot is missing without an error, and writing it changes a copy that other shards do not see.
+    /// Gets a rule that runs a script on the shard of its first key, assuming the worst case of one shard per slot. SCAN and KEYS see only that
+    /// shard. A key in another slot appears to be missing, and a write to it isn't visible to other shards.
     /// </summary>
     public static VendorRule OtherSlotsAreMissingInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "false") };
 
-    /// <summary>The same, but a key of another slot is refused.</summary>
+    /// <summary>Gets a rule like <see cref="OtherSlotsAreMissingInScripts"/> that rejects access to keys in other slots.</summary>
     public static VendorRule OtherSlotsAreRefusedInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "true") };
 
-    /// <summary>A script may use only the keys in KEYS, unless it begins with <c>--!df flags=allow-undeclared-keys</c>.</summary>
+    /// <summary>Gets a rule that limits a script to the keys in KEYS, unless it starts with <c>--!df flags=allow-undeclared-keys</c>.</summary>
     public static VendorRule DeclaredKeysOnly { get; } = new()
     {
         InScript = script => DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';').Contains("allow-undeclared-keys") ? null : ScriptWrapper.Rule("declared-keys.lua"),
     };
 
-    /// <summary>Returns the error for a call that the rule refuses, and otherwise null.</summary>
+    /// <summary>Gets a function that returns the error for a rejected call, or null if the call is allowed.</summary>
     internal Func<VendorCall, string?> Check { get; private init; } = _ => null;
 
-    /// <summary>Returns the Lua that enforces the rule in a script with this text, or null.</summary>
+    /// <summary>Gets a function that returns the Lua code that enforces the rule in a given script, or null if none is needed.</summary>
     internal Func<string, string?> InScript { get; private init; } = _ => null;
 
-    /// <summary>These commands do not exist, also in scripts.</summary>
-    /// <param name="commands">In upper case. <c>CLIENT</c> means all of its subcommands, and <c>CLIENT ID</c> one.</param>
+    /// <summary>Creates a rule that rejects commands as unknown, including in scripts.</summary>
+    /// <param name="commands">The uppercase command names. <c>CLIENT</c> matches all subcommands, and <c>CLIENT ID</c> matches one.</param>
     public static VendorRule Refuse(params string[] commands) => new()
     {
         Check = call => commands.Contains(call.Name) ? $"ERR unknown command '{call.Name}'"
@@ -55,7 +58,7 @@ public sealed partial class VendorRule
         InScript = _ => Refusal(commands, "ERR Unknown Redis command called from script"),
     };
 
-    /// <summary>These commands work only outside of scripts.</summary>
+    /// <summary>Creates a rule that rejects commands only in scripts.</summary>
     /// <inheritdoc cref="Refuse" path="/param"/>
     public static VendorRule RefuseInScripts(params string[] commands) => new()
     {
@@ -77,10 +80,10 @@ public sealed partial class VendorRule
     private static partial Regex DragonflyFlags();
 }
 
-/// <summary>A command that a client sends, with its name and first argument in upper case.</summary>
-/// <param name="Name">The name.</param>
-/// <param name="Subcommand">The first argument, or an empty text.</param>
-/// <param name="Keys">Its keys.</param>
-/// <param name="IsInTransaction">Whether it follows MULTI.</param>
+/// <summary>Represents a command from a client.</summary>
+/// <param name="Name">The uppercase command name.</param>
+/// <param name="Subcommand">The uppercase first argument, or an empty string.</param>
+/// <param name="Keys">The keys of the command.</param>
+/// <param name="IsInTransaction">Whether the command follows MULTI.</param>
 /// <param name="KeysOfTransaction">After MULTI, and for WATCH, the keys that were watched or queued so far.</param>
 internal sealed record VendorCall(string Name, string Subcommand, IReadOnlyList<string> Keys, bool IsInTransaction, IReadOnlyList<string> KeysOfTransaction);

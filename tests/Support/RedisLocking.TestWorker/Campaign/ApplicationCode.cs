@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// The code that an application plugs into the library: a logger, listeners for metrics and spans, and callbacks of <c>Lost</c>. A fault makes
-/// it slow, blocks it or lets it throw. It is plugged in only for that fault, because the library takes other paths without listeners.
+/// Simulates application code that the library calls: a logger, metric and activity listeners, and <c>Lost</c> callbacks. A fault makes this code
+/// slow, block, or throw. The code is attached only during that fault, because the library uses different code paths without listeners.
 /// </summary>
 internal sealed class ApplicationCode : ILoggerFactory, ILogger
 {
@@ -20,27 +20,29 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
 
     public bool IsPlugged => _parts.Length > 0;
 
-    /// <summary>Plugs in some of <c>logger</c>, <c>meters</c>, <c>activities</c> and <c>lost</c>.</summary>
+    /// <summary>Attaches the specified parts: <c>logger</c>, <c>meters</c>, <c>activities</c>, or <c>lost</c>.</summary>
     public void Plug(string[] parts)
     {
-        (_parts, _unplugged) = (parts, new TaskCompletionSource());
+        _unplugged = new TaskCompletionSource();
+        _parts = parts;
         _meters = parts.Contains("meters") ? ListenToMeters() : null;
         _activities = parts.Contains("activities") ? ListenToActivities() : null;
     }
 
-    /// <summary>From now on, each call blocks its thread for that long, but only until <see cref="Unplug"/>.</summary>
+    /// <summary>Makes each subsequent call block for the specified time, or until <see cref="Unplug"/> is called.</summary>
     public void Delay(TimeSpan delay)
     {
         var unplugged = _unplugged.Task;
         _fault = () => unplugged.Wait(delay);
     }
 
-    /// <summary>From now on, each call throws.</summary>
+    /// <summary>Makes each subsequent call throw.</summary>
     public void Throw() => _fault = () => throw new ApplicationCodeException();
 
     public void Unplug()
     {
-        (_fault, _parts) = (null, []);
+        _fault = null;
+        _parts = [];
         _unplugged.TrySetResult();
         _meters?.Dispose();
         _activities?.Dispose();
@@ -98,5 +100,5 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
     }
 }
 
-/// <summary>Thrown by <see cref="ApplicationCode"/>. It may reach the caller that acquires or releases.</summary>
-internal sealed class ApplicationCodeException() : Exception("The application's code throws, as the campaign told it to.");
+/// <summary>The exception that <see cref="ApplicationCode"/> throws. It can propagate to a caller that acquires or releases a lock.</summary>
+internal sealed class ApplicationCodeException() : Exception("Simulated failure in application code.");

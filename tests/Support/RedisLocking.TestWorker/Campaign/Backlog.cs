@@ -1,12 +1,15 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>Thousands of callers wait for a few mutexes, so the process reserves many tokens. They are only load, and are not logged.</summary>
+/// <summary>
+/// Makes thousands of callers wait for a few mutexes, so that the process reserves many fencing tokens. These calls only generate load and aren't
+/// logged.
+/// </summary>
 internal static class Backlog
 {
-    // With a token for each waiter, 40 turns a second of each mutex already take more than the million that the clock gives.
+    // With one token per waiter, 40 turns per second on each mutex reserve more than the one million tokens per second that the clock provides.
     private const int Mutexes = 12, CallersOfMutex = 2048;
 
-    // Longer than the LocalPassBudget, so that each turn needs new tokens.
+    // This is longer than LocalPassBudget, so each turn needs new tokens.
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1.2);
 
@@ -26,7 +29,7 @@ internal static class Backlog
         }
         catch (LockUnavailableException)
         {
-            // The server may still be held off after the previous fault.
+            // The restart hold-off from the previous fault might still be active.
         }
     }
 }

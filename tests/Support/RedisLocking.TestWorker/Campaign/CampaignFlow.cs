@@ -1,13 +1,13 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>Takes locks over and over as its seed has it, writes under them, and says all that it saw.</summary>
+/// <summary>Repeatedly acquires locks based on a seed, writes while holding them, and logs the results.</summary>
 internal sealed class CampaignFlow(FencedRegister register, EventLog log, HolderWatch watch, Random random, CampaignOptions options)
 {
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(50);
 
     private readonly Chooser _chooser = new(random, options);
 
-    // The releases that this flow did not wait for, until their outcomes are in the log.
+    // Completes when the results of all background releases have been logged.
     private Task _released = Task.CompletedTask;
 
     public async Task RunAsync(Providers providers, CancellationToken stop)
@@ -17,7 +17,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             using (var impatient = _chooser.NextCancellation())
                 await TakeAsync(providers.Current, _chooser.Next(), _chooser.NextWait(), impatient.Token);
 
-            // Without a pause, the next acquire meets the open release.
+            // Sometimes skip the delay, so that the next acquisition overlaps the pending release.
             if (_released.IsCompleted || random.Next(2) == 0)
                 await Task.Delay(random.Next(20), CancellationToken.None);
         }
@@ -25,7 +25,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         await _released;
     }
 
-    /// <summary>Takes one lock again and again, until <paramref name="stop"/> completes.</summary>
+    /// <summary>Repeatedly acquires one lock until <paramref name="stop"/> completes.</summary>
     public async Task KeepAsync(WorkerProvider provider, Choice choice, Task stop)
     {
         for (; !stop.IsCompleted; await Task.Delay(BetweenAttempts))
@@ -56,7 +56,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             await release;
     }
 
-    /// <summary>Returns null if the lock was refused or unavailable.</summary>
+    /// <summary>Acquires the lock. Returns null if the lock is busy or the store is unavailable.</summary>
     public Task<HeldLease?> AcquireAsync(WorkerProvider provider, Choice choice, TimeSpan wait, CancellationToken impatient) => AskAsync(
         choice.Parts,
         wait,
@@ -84,10 +84,10 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         return null;
     }
 
-    /// <summary>Upgrades a reader or downgrades a writer. Returns the lease that the flow has afterwards.</summary>
+    /// <summary>Upgrades a read lease or downgrades a write lease, and returns the lease that is held afterward.</summary>
     private async Task<HeldLease> ExchangeAsync(WorkerProvider provider, HeldLease held)
     {
-        // The token of a replaced lease never fires, so it no longer shows whether the lock is held.
+        // The Lost token of a replaced lease is never canceled, so it no longer indicates whether the lock is held.
         held.Unwatch();
         if (!held.Looks("kept"))
             return held;
@@ -103,7 +103,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         if (next is null)
             return held;
 
-        // No other writer may come in between, so the reader counts as held until the writer begins.
+        // No other writer can acquire the lock during an upgrade, so the read lease is considered held until the write lease starts.
         if (upgrades && next.Looks("kept"))
             held.Say("releasing", next.GrantedAt);
         await held.ReleaseAsync();
@@ -116,19 +116,19 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         if (!choice.IsProbe)
             await WorkAsync(held);
 
-        // A holder that does not look before it writes is what the tokens are for.
+        // Sometimes write without checking the lease. Fencing tokens must protect against such a holder.
         if (random.Next(4) == 0 || held.Looks("kept"))
             await held.WriteAsync(register);
     }
 
     private async Task WorkAsync(HeldLease held)
     {
-        // Mostly short, and often none, which a new server releases without a script; now and then long enough to be renewed.
+        // Most hold times are short, and many are zero, which lets a newer server release without a script. A few are long enough to require renewal.
         var hold = random.Next(20) == 0
             ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3
             : TimeSpan.FromMilliseconds(Math.Max(0, random.Next(-15, 30)));
 
-        // A look at an expired lease fires its token. Only a holder that does not look shows whether the token fires by itself.
+        // Checking an expired lease cancels its Lost token. Only a holder that doesn't check can verify that the token is canceled automatically.
         var looks = random.Next(2) == 0;
         bool IsHeld() => !held.IsWatched || (looks && watch.HoldersMayLook) ? held.Looks("kept") : held.IsHeldByItsTokens;
         while ((watch.HoldersStay || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold) && IsHeld())

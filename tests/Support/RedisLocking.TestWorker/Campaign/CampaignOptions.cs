@@ -2,17 +2,17 @@ using System.Globalization;
 
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>What a worker of a fault campaign is told on its command line.</summary>
-/// <param name="ConnectionString">The Redis whose locks it takes; several with semicolons between them are a quorum.</param>
-/// <param name="Seed">Of all its choices.</param>
-/// <param name="Flows">How many of them take locks at once.</param>
-/// <param name="Ttl">The longest TTL of the leases of its flows.</param>
-/// <param name="LongestHold">How long it holds at most; most of its holds are of some milliseconds.</param>
-/// <param name="Register">The server that keeps the fenced registers, and that nothing ever happens to.</param>
-/// <param name="IsHeldOff">Whether it sets <c>RestartHoldOff</c>.</param>
-/// <param name="ReplicaAcks">The option of that name.</param>
-/// <param name="ReleasesInBackground">Whether it sets <c>ReleaseInBackground</c>, and goes on before its releases are answered.</param>
-/// <param name="Trusted">The hash of the certificate to trust, or null without TLS.</param>
+/// <summary>Represents the command-line options of a fault campaign worker.</summary>
+/// <param name="ConnectionString">The Redis connection string. Multiple strings separated by semicolons form a quorum.</param>
+/// <param name="Seed">The seed for all random choices.</param>
+/// <param name="Flows">The number of async flows that acquire locks concurrently.</param>
+/// <param name="Ttl">The maximum lease TTL for the flows.</param>
+/// <param name="LongestHold">The maximum hold time. Most locks are held for a few milliseconds.</param>
+/// <param name="Register">The server that stores the fenced registers. No faults are injected into it.</param>
+/// <param name="IsHeldOff">Whether to set <c>RestartHoldOff</c>.</param>
+/// <param name="ReplicaAcks">The value of the <c>ReplicaAcks</c> option.</param>
+/// <param name="ReleasesInBackground">Whether to set <c>ReleaseInBackground</c> and continue before releases complete.</param>
+/// <param name="Trusted">The hash of the certificate to trust, or null if TLS isn't used.</param>
 internal sealed record CampaignOptions(
     string ConnectionString, int Seed, int Flows, TimeSpan Ttl, TimeSpan LongestHold, string Register,
     bool IsHeldOff, int ReplicaAcks, bool ReleasesInBackground, string? Trusted)
@@ -30,7 +30,7 @@ internal sealed record CampaignOptions(
         _ => throw new ArgumentException($"'{string.Join(' ', arguments)}' is not {Usage}.", nameof(arguments)),
     };
 
-    /// <summary>Returns the longer TTL if it is allowed. No TTL may be above a hold-off.</summary>
+    /// <summary>Returns the requested TTL, or <see cref="Ttl"/> if a hold-off is set, because no TTL can exceed the hold-off.</summary>
     public TimeSpan TtlUpTo(TimeSpan wanted) => IsHeldOff ? Ttl : wanted;
 
     private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(Number(text));

@@ -3,7 +3,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>A process of a fault campaign: says ready, takes locks until it reads "stop", ends what it began, and ends. Meanwhile it runs <see cref="Commands"/>.</summary>
+/// <summary>
+/// Runs a fault campaign worker. It prints "ready", and then acquires locks and runs <see cref="Commands"/> until it reads "stop". It finishes
+/// pending work before it exits.
+/// </summary>
 internal static class CampaignWorker
 {
     private static readonly TimeSpan BetweenFigures = TimeSpan.FromSeconds(1);
@@ -56,11 +59,11 @@ internal static class CampaignWorker
     {
         var settings = new RedisLockOptions { ReleaseInBackground = options.ReleasesInBackground };
 
-        // Processes with long and with short turns share the locks.
+        // Vary MaxTurn, so that processes with long and short turns share the locks.
         if (options.Seed % 2 == 0)
             settings.MaxTurn = TimeSpan.FromMilliseconds(25);
 
-        // Held off for as long as a lease lasts and no longer: what is too short shows.
+        // Set the hold-off to exactly the lease TTL, so that the campaign detects a hold-off that expires too early.
         if (options.IsHeldOff)
             (settings.RestartHoldOff, settings.Ttl) = (options.Ttl, options.Ttl);
         if (options.IsQuorum)
@@ -69,7 +72,8 @@ internal static class CampaignWorker
             return new RedisQuorumLockProvider(settings, loggerFactory: logs);
         }
 
-        (settings.ConnectionString, settings.ReplicaAcks) = (options.ConnectionString, options.ReplicaAcks);
+        settings.ConnectionString = options.ConnectionString;
+        settings.ReplicaAcks = options.ReplicaAcks;
         return connection is null ? new RedisLockProvider(settings, loggerFactory: logs) : new RedisLockProvider(connection, settings, loggerFactory: logs);
     }
 

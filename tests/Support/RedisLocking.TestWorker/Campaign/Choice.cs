@@ -1,26 +1,27 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>One lock of a <see cref="Choice"/>. <paramref name="Kind"/> is a word of <see cref="Kinds"/>.</summary>
+/// <summary>Describes one lock of a <see cref="Choice"/>. <paramref name="Kind"/> is a lock type that <see cref="Kinds"/> recognizes.</summary>
 internal sealed record Part(string Name, string Kind, LeaseOptions Options)
 {
-    /// <summary>Whether its holder is alone, so that a later write has the greater token.</summary>
+    /// <summary>Gets a value indicating whether the lock is exclusive, so that a later write has a greater fencing token.</summary>
     public bool IsAlone => Kind is "mutex" or "write";
 }
 
-/// <summary>What a flow asks for: one lock, or several with <c>AllOf</c>.</summary>
+/// <summary>Describes the lock, or the <c>AllOf</c> set of locks, that a flow acquires.</summary>
 internal sealed record Choice(params IReadOnlyList<Part> Parts)
 {
-    /// <summary>Whether the mutexes are taken in the provider's session, if one is open.</summary>
+    /// <summary>Gets a value indicating whether the mutexes are acquired in the provider's session, if one is open.</summary>
     public bool InSession { get; init; }
 
-    /// <summary>How often the holder tries to upgrade or downgrade its lease.</summary>
+    /// <summary>Gets the number of times that the holder tries to upgrade or downgrade its lease.</summary>
     public int Exchanges { get; init; }
 
-    /// <summary>Whether it is a lock of <see cref="Probes"/>, which is released at once.</summary>
+    /// <summary>Gets a value indicating whether the lock belongs to <see cref="Probes"/> and is released immediately.</summary>
     public bool IsProbe { get; init; }
 
     public static Choice One(string kind, string name, TimeSpan ttl) => new(new Part(name, kind, new LeaseOptions { Ttl = ttl }));
 
+    /// <summary>Creates the lock on the specified provider.</summary>
     /// <exception cref="ObjectDisposedException">The provider or its session is closed.</exception>
     public IDistributedLock LockOf(WorkerProvider provider)
     {

@@ -1,13 +1,13 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>Mixes all features that the topology offers on five names. A quorum has only mutexes, and no sessions.</summary>
+/// <summary>Randomly combines all features that the topology supports on five lock names. A quorum supports only mutexes, without sessions.</summary>
 internal sealed class Chooser(Random random, CampaignOptions options)
 {
     private static readonly string[] Owners = ["ann", "bob"];
 
     private LeaseOptions Plain => new() { Ttl = options.Ttl };
 
-    // Just above the TTL, so that the first renewal is already shortened. It is the same for all, because a local hand-off needs equal options.
+    // MaxHold is just above the TTL, so even the first renewal is shortened. All callers use the same value, because a local handoff requires equal options.
     private LeaseOptions WithMaxHold => new() { Ttl = options.Ttl, MaxHold = options.Ttl * 1.1 };
 
     public Choice Next() => random.Next(100) switch
@@ -26,7 +26,7 @@ internal sealed class Chooser(Random random, CampaignOptions options)
 
     public TimeSpan NextWait() => random.Next(10) < 4 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(200, 3000));
 
-    /// <summary>Cancels one caller in ten. Half of them are cancelled within about a round trip.</summary>
+    /// <summary>Cancels one caller in ten. Half of those are canceled within about one round trip.</summary>
     public CancellationTokenSource NextCancellation() =>
         new(random.Next(10) == 0 ? TimeSpan.FromMilliseconds(random.Next(1, random.Next(2) == 0 ? 4 : 300)) : Timeout.InfiniteTimeSpan);
 
@@ -50,7 +50,7 @@ internal sealed class Chooser(Random random, CampaignOptions options)
 
     private LeaseOptions Varied() => Varied(allowsMinHold: true);
 
-    // Most callers have the plain options, so that they can pass a lock to each other.
+    // Most callers use the default options, so that they can pass a lock to each other.
     private LeaseOptions Varied(bool allowsMinHold) => random.Next(3) > 0 ? Plain : new()
     {
         Ttl = options.Ttl - TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0 : random.Next((int)options.Ttl.TotalMilliseconds / 5)),

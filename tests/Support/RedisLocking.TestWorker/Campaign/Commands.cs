@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>Runs the campaign's commands, one for each line of the standard input.</summary>
+/// <summary>Runs the campaign commands from standard input, one per line.</summary>
 internal sealed class Commands(
     EventLog log, HolderWatch watch, ApplicationCode application, Providers providers, Func<int, CampaignFlow> createFlow, CampaignOptions options)
 {
@@ -11,7 +11,7 @@ internal sealed class Commands(
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _healed = new();
 
-    /// <summary>Reads on a thread of its own, because the pool's may be blocked. Completes after "stop" or the end of the input.</summary>
+    /// <summary>Reads commands on a dedicated thread, because the thread pool might be blocked. Completes after "stop" or the end of the input.</summary>
     public async Task RunAsync()
     {
         var reader = new Thread(() =>
@@ -74,7 +74,7 @@ internal sealed class Commands(
                 Heal();
                 break;
             default:
-                throw new InvalidDataException($"'{line}' is no command.");
+                throw new InvalidDataException($"'{line}' is not a valid command.");
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class Commands(
         log.Probed(prefix);
     });
 
-    // The work waits for an earlier "replace", which would otherwise close its provider.
+    // Wait for any pending "replace" command, which would otherwise close the provider that the work uses.
     private void Start(Func<Task> work)
     {
         var replaced = providers.Replaced;

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// Writes what happens, a line each, so that a kill loses the last line at most: a word, the moment, what there is to say, and a dot, without
-/// which a line was torn. Moments are of the monotonic clock that all processes of a machine share.
+/// Writes one line per event, so that killing the process loses at most the last line. A line contains the event name, a timestamp, the details, and
+/// a final period that marks the line as complete. Timestamps come from the monotonic clock that all processes on a machine share.
 /// </summary>
 internal sealed class EventLog(TextWriter output)
 {
@@ -22,20 +22,20 @@ internal sealed class EventLog(TextWriter output)
 
     public void Granted(long at, int ask, ILockLease lease) => Write("granted", at, $"{ask} {lease.LeaseId} {lease.FencingToken}");
 
-    /// <summary>What else becomes of an ask or its lease.</summary>
+    /// <summary>Logs any other event for an acquire attempt or its lease.</summary>
     public void Say(string word, long at, int ask) => Write(word, at, $"{ask}");
 
     public void Released(long at, int ask, string outcome) => Write("released", at, $"{ask} {outcome}");
 
     public void Wrote(long at, string name, FencingToken token, string outcome, long sent) => Write("wrote", at, $"{name} {token} {outcome} {sent}");
 
-    /// <summary>All probes whose names have this prefix have ended.</summary>
+    /// <summary>Logs that all probes with the specified name prefix have completed.</summary>
     public void Probed(string prefix) => Write("probed", Now, $"{prefix}");
 
-    /// <summary><c>DisposeAsync</c> of a provider has returned.</summary>
+    /// <summary>Logs that a provider's <c>DisposeAsync</c> has completed.</summary>
     public void Closed(long began) => Write("closed", Now, $"{began}");
 
-    /// <summary>What the process uses now.</summary>
+    /// <summary>Logs the current resource usage of the process.</summary>
     public void Figures() =>
         Write("figures", Now, $"{ThreadPool.ThreadCount} {Timer.ActiveCount} {GC.GetTotalMemory(forceFullCollection: false)}");
 

@@ -2,7 +2,9 @@ using StackExchange.Redis;
 
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>What the locks protect: a value each, which refuses a write whose token is smaller than that of one before.</summary>
+/// <summary>
+/// Represents the resource that the locks protect: one value per lock, which rejects a write whose fencing token is lower than a previous one.
+/// </summary>
 internal sealed class FencedRegister(IConnectionMultiplexer connection, EventLog log)
 {
     private const string Compare =
@@ -25,7 +27,7 @@ internal sealed class FencedRegister(IConnectionMultiplexer connection, EventLog
         }
         catch (Exception failure) when (failure is RedisException or TimeoutException)
         {
-            // This process was stopped for longer than the client waits: whether it was written, nobody knows.
+            // This process was paused for longer than the client timeout, so the outcome of the write is unknown.
         }
 
         log.Wrote(EventLog.Now, name, token, outcome, sent);

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>A granted lease. It logs what its holder sees, with one ask for each of its locks.</summary>
+/// <summary>Wraps an acquired lease and logs what its holder observes, with one attempt ID for each lock.</summary>
 internal sealed class HeldLease
 {
     private readonly EventLog _log;
@@ -10,7 +10,11 @@ internal sealed class HeldLease
 
     public HeldLease(EventLog log, HolderWatch watch, IReadOnlyList<Part> parts, int[] asks, ILockLease lease)
     {
-        (_log, _watch, _asks, Parts, Lease) = (log, watch, asks, parts, lease);
+        _log = log;
+        _watch = watch;
+        _asks = asks;
+        Parts = parts;
+        Lease = lease;
         _leases = [.. parts.Select(part => lease.Parts.FirstOrDefault(one => one.Name.ToString() == part.Name) ?? lease)];
         foreach (var (ask, one) in asks.Zip(_leases))
         {
@@ -25,13 +29,13 @@ internal sealed class HeldLease
 
     public long GrantedAt { get; } = EventLog.Now;
 
-    /// <summary>Whether the <see cref="HolderWatch"/> reports it as held until its token fires.</summary>
+    /// <summary>Gets a value indicating whether <see cref="HolderWatch"/> reports the lease as held until its <c>Lost</c> token is canceled.</summary>
     public bool IsWatched { get; private set; } = true;
 
-    /// <summary>Whether no callback of its tokens has run. Only known while it is watched.</summary>
+    /// <summary>Gets a value indicating whether no <c>Lost</c> callback has run. The value is valid only while the lease is watched.</summary>
     public bool IsHeldByItsTokens => _asks.All(_watch.IsHeld);
 
-    /// <summary>A loss is still logged afterwards.</summary>
+    /// <summary>Stops reporting the lease as held. A subsequent loss is still logged.</summary>
     public void Unwatch()
     {
         IsWatched = false;
@@ -39,7 +43,9 @@ internal sealed class HeldLease
             _watch.Remove(ask);
     }
 
-    /// <summary>Logs the word unless the lease is lost. The clock is read before the look, so that all locks were held then.</summary>
+    /// <summary>
+    /// Logs the event and returns true unless the lease is lost. The clock is read before the check, so all locks were held at the logged time.
+    /// </summary>
     public bool Looks(string word)
     {
         var at = EventLog.Now;
@@ -50,7 +56,7 @@ internal sealed class HeldLease
         }
         catch (LockLostException)
         {
-            return false; // Its Lost says so in the log.
+            return false; // The Lost callback logs the loss.
         }
 
         Say(word, at);
@@ -69,14 +75,14 @@ internal sealed class HeldLease
             await register.WriteAsync(part.Name, lease.FencingToken);
     }
 
-    /// <summary>Call it before the lease is disposed or released.</summary>
+    /// <summary>Logs the start of the release. Call this method before the lease is disposed or released.</summary>
     public void BeginRelease()
     {
         Unwatch();
         _ = Looks("releasing");
     }
 
-    /// <summary>Releases the lease, or waits for the release that its disposal has begun, and logs the answer.</summary>
+    /// <summary>Releases the lease, or waits for the release that disposal started, and logs the result.</summary>
     public async Task ReleaseAsync()
     {
         string outcome;

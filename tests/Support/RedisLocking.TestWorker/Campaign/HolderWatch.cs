@@ -4,13 +4,13 @@ using RedisLocking.TestWorker.Starvation;
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// Reports each lease as held until a callback of its token has run. It never reads the lease again, because that would check the clock and
-/// hide a late signal. It has a thread of its own, so a blocked thread pool does not stop it.
+/// Reports each lease as held until its <c>Lost</c> callback runs. It never queries the lease, because that would check the clock and hide a late
+/// notification. It uses a dedicated thread, so it keeps running when the thread pool is blocked.
 /// </summary>
 internal sealed class HolderWatch
 {
-    // The callback may be this many rounds late. Rounds are counted instead of time, because a stopped process or a busy machine delays this
-    // thread as it delays those of the library.
+    // The number of rounds by which a callback can be late. Rounds are used instead of time, because a paused process or a busy machine delays this
+    // thread and the library's threads equally.
     private const int RoundsOfGrace = 20;
 
     private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(15);
@@ -21,18 +21,23 @@ internal sealed class HolderWatch
 
     public HolderWatch(EventLog log, ApplicationCode application)
     {
-        (_log, _application) = (log, application);
+        _log = log;
+        _application = application;
         new Thread(Watch) { IsBackground = true }.Start();
     }
 
-    /// <summary>Whether holders keep their leases until they are lost, so that a fault meets leases that need renewals.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether holders retain their leases until they're lost, so that a fault affects leases that need renewal.
+    /// </summary>
     public bool HoldersStay
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>False during a fault of the application's code: all holders then rely on their tokens.</summary>
+    /// <summary>
+    /// Gets a value indicating whether holders can check their leases. During an application code fault, they rely only on the <c>Lost</c> token.
+    /// </summary>
     public bool HoldersMayLook => !_application.IsPlugged;
 
     public void Add(int ask, CancellationToken lost)
@@ -57,7 +62,10 @@ internal sealed class HolderWatch
 
     public void Remove(int ask) => _held.TryRemove(ask, out _);
 
-    /// <summary>Blocks the thread pool for that long. Meanwhile a lease counts as held until its token is cancelled, without any grace.</summary>
+    /// <summary>
+    /// Blocks the thread pool for the specified time. Meanwhile, a lease is reported as held until its <c>Lost</c> token is canceled, with no grace
+    /// period.
+    /// </summary>
     public void Starve(TimeSpan length)
     {
         using var blocked = new BlockedPool();
@@ -65,7 +73,7 @@ internal sealed class HolderWatch
         {
             foreach (var (ask, (_, lost)) in _held)
             {
-                // The clock is read first: the lease was held then.
+                // Read the clock first, so that the lease was still held at the logged time.
                 var at = EventLog.Now;
                 if (!lost.IsCancellationRequested)
                     _log.Say("kept", at, ask);

@@ -1,8 +1,8 @@
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// Holds many leases for longer than their TTLs, which all differ. Meanwhile another provider holds a witness, a lease with a third of the
-/// shortest TTL. If the witness lasts, the machine and the network were fast enough for all leases.
+/// Holds many leases, each with a different TTL, for longer than their TTLs. Another provider holds a witness lease with a third of the shortest TTL.
+/// If the witness isn't lost, the machine and the network were fast enough to renew all leases.
 /// </summary>
 internal static class ManyTtls
 {

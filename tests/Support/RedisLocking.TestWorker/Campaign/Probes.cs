@@ -1,8 +1,8 @@
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// Takes and releases locks that no other process wants. Their TTL is long, so a lock that stays in Redis without a holder does not expire before
-/// the campaign sees it. A probe does not wait for the one before, so many calls are in progress when a connection ends.
+/// Acquires and releases locks that no other process uses. Their TTL is long, so an orphaned lock doesn't expire before the campaign detects it.
+/// Probes overlap, so many calls are in flight when a connection is closed.
 /// </summary>
 internal sealed class Probes(Providers providers, Func<int, CampaignFlow> createFlow, CampaignOptions options)
 {
@@ -14,7 +14,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
     private readonly TimeSpan _ttl = options.TtlUpTo(TimeSpan.FromMinutes(10));
     private int _started;
 
-    /// <summary>Starts probes until <paramref name="stop"/> completes. Returns when all of them have ended.</summary>
+    /// <summary>Starts probes until <paramref name="stop"/> completes, and then waits for all of them.</summary>
     public async Task RunAsync(string prefix, Task stop)
     {
         var probes = new List<Task>();
@@ -29,8 +29,8 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
     }
 
     /// <summary>
-    /// Closes providers after <paramref name="delay"/>, while callers take turns at a lock: the provider of the flows, and some that have only that
-    /// lock. Those close at once, so no wait for another release hides a lock that they forget.
+    /// Closes providers after <paramref name="delay"/> while callers contend for a lock. It closes the provider that the flows use, and additional
+    /// providers that have only that lock. The additional providers close immediately, so waiting for other releases can't hide a leaked lock.
     /// </summary>
     public Task CloseUnderLoadAsync(string prefix, TimeSpan delay) => Task.WhenAll(
     [
@@ -51,7 +51,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
         var number = Interlocked.Increment(ref _started);
         var choice = ChoiceOf(prefix, number);
 
-        // The provider may be new. The first caller waits until it is connected.
+        // The provider might be new. The first call waits until it's connected.
         await createFlow(-number).TakeAsync(provider, choice, Wait, CancellationToken.None);
         var callers = Enumerable.Range(0, CallersOfBusyLock).Select(caller => TakeUntilClosedAsync(provider, choice, createFlow(-number - caller)));
         await Task.WhenAll([.. callers, close()]);
@@ -59,9 +59,10 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
 
     private async Task ProbeAsync(string prefix, int number)
     {
-        var (provider, choice) = (providers.Current, ChoiceOf(prefix, number));
+        var provider = providers.Current;
+        var choice = ChoiceOf(prefix, number);
 
-        // A second caller waits behind the first, so it gets a hand-off or asks Redis after the first has failed.
+        // A second caller queues behind the first, so it either receives a handoff or calls Redis after the first caller fails.
         var first = createFlow(options.Flows + number).TakeAsync(provider, choice, TimeSpan.Zero, CancellationToken.None);
         if (number % 2 == 0)
             await createFlow(-number).TakeAsync(provider, choice, Wait, CancellationToken.None);

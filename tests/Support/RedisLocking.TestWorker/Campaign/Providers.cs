@@ -1,6 +1,6 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>The provider that the flows of a worker use now. A command replaces it.</summary>
+/// <summary>Manages the provider that a worker's flows currently use. A command can replace the provider.</summary>
 internal sealed class Providers : IAsyncDisposable
 {
     private readonly Func<ILockProvider> _open;
@@ -14,19 +14,23 @@ internal sealed class Providers : IAsyncDisposable
 
     public Providers(Func<ILockProvider> open, EventLog log, HolderWatch watch, CampaignOptions options)
     {
-        (_open, _log, _watch, _options, _seeds) = (open, log, watch, options, new Random(options.Seed));
+        _open = open;
+        _log = log;
+        _watch = watch;
+        _options = options;
+        _seeds = new Random(options.Seed);
         _current = OpenWithSessions();
     }
 
     public WorkerProvider Current => _current;
 
-    /// <summary>Completes when all replacements that were asked for are over.</summary>
+    /// <summary>Gets a task that completes when all requested replacements are complete.</summary>
     public Task Replaced => _replaced;
 
-    /// <summary>Opens a provider that no flow uses. The caller closes it.</summary>
+    /// <summary>Opens a provider that no flow uses. The caller must close it.</summary>
     public WorkerProvider OpenAnother() => new(_open());
 
-    /// <summary>After the delay, opens the next provider and closes the current one, whatever its callers do.</summary>
+    /// <summary>After the delay, opens a new provider and closes the current one, even if it's in use.</summary>
     public Task ReplaceAsync(TimeSpan delay)
     {
         lock (_gate)

@@ -1,6 +1,6 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>A provider and its session. Both are closed while flows use them.</summary>
+/// <summary>Wraps a provider and its current session. Both can be closed while flows are using them.</summary>
 internal sealed class WorkerProvider(ILockProvider locks) : IAsyncDisposable
 {
     private static readonly TimeSpan BetweenSessions = TimeSpan.FromMilliseconds(100);
@@ -11,16 +11,18 @@ internal sealed class WorkerProvider(ILockProvider locks) : IAsyncDisposable
 
     public ILockProvider Locks => locks;
 
-    /// <summary>Null while none is open.</summary>
+    /// <summary>Gets the open session, or null if there is none.</summary>
     public ILockSession? Session => _session;
 
-    /// <summary>Whether the closing has begun.</summary>
+    /// <summary>Gets a value indicating whether disposal has started.</summary>
     public bool IsClosed => _isClosed;
 
-    /// <summary>Whether a call has failed because this provider is closed.</summary>
+    /// <summary>Returns whether a call failed because this provider is closed.</summary>
     public bool IsClosedError(Exception failure) => failure is ObjectDisposedException && _isClosed;
 
-    /// <summary>Opens one session after the other. Each is closed when it is lost, or after some seconds unless the holders stay.</summary>
+    /// <summary>
+    /// Opens sessions sequentially. Each is closed when it's lost, or after a few seconds unless <see cref="HolderWatch.HoldersStay"/> is set.
+    /// </summary>
     public void StartSessions(TimeSpan ttl, Random random, HolderWatch watch) => _sessions = Task.Run(async () =>
     {
         while (!_isClosed)

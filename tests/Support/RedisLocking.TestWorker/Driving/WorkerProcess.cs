@@ -5,12 +5,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.TestWorker;
 
-/// <summary>RedisLocking.TestWorker as a process of its own, to be stopped and killed; it cannot outlive this one.</summary>
+/// <summary>Runs RedisLocking.TestWorker in a child process that a test can pause and kill. The child can't outlive this process.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
-    // The worker ends with its standard input, but not while it is stopped: beside it waits a watchdog that looks once a
-    // second whether this process still runs. It outlives the SIGHUP that the kernel sends to a group which is left alone with a
-    // stopped process in it. The worker takes the shell's place, so the child's pid is the worker's.
+    // The worker exits when its standard input is closed, but not while it's paused. A watchdog therefore checks once per second whether this process
+    // is still running. The watchdog ignores SIGHUP, which the kernel sends to an orphaned process group that contains a stopped process. The worker
+    // replaces the shell, so the child's PID is the worker's PID.
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
@@ -18,21 +18,21 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     private static readonly string OnLeastClient = Path.GetFullPath(Path.Combine(Built, "..", "..", "least-client", Path.GetFileName(Built)));
 
-    // The worker runs on the same client as the tests; see LeastClient.targets.
+    // The worker uses the same StackExchange.Redis version as the tests. See LeastClient.targets.
     private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? OnLeastClient : Built;
 
     private readonly Process _process;
 
     private WorkerProcess(Process process) => _process = process;
 
-    /// <summary>Started and connected.</summary>
+    /// <summary>Starts a worker for the server and waits until it's ready.</summary>
     public static Task<WorkerProcess> StartAsync(RedisServer server, params IEnumerable<string> arguments) =>
         StartAsync(server.ConnectionString, arguments);
 
-    /// <summary>The same, over several servers.</summary>
+    /// <summary>Starts a worker for a connection string, which can list multiple servers, and waits until it's ready.</summary>
     public static Task<WorkerProcess> StartAsync(string connectionString, params IEnumerable<string> arguments) => LaunchAsync(Assembly, connectionString, arguments);
 
-    /// <summary>The same, on the least client, whichever the tests have.</summary>
+    /// <summary>Starts a worker that uses the minimum supported StackExchange.Redis version, regardless of the version that the tests use.</summary>
     public static Task<WorkerProcess> StartOnLeastClientAsync(string connectionString, params IEnumerable<string> arguments) => LaunchAsync(OnLeastClient, connectionString, arguments);
 
     private static async Task<WorkerProcess> LaunchAsync(string assembly, string connectionString, IEnumerable<string> arguments)
@@ -45,10 +45,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
         return worker;
     }
 
-    /// <summary>What it says next, waited for a minute at most.</summary>
-    public async Task<string> NextLineAsync() => await NextLineOrEndAsync() ?? throw new InvalidOperationException("The worker has ended.");
+    /// <summary>Reads the next output line, waiting up to one minute.</summary>
+    public async Task<string> NextLineAsync() => await NextLineOrEndAsync() ?? throw new InvalidOperationException("The worker has exited.");
 
-    /// <summary>The same, or null when it has ended and said all.</summary>
+    /// <summary>Reads the next output line, or returns null at the end of the output.</summary>
     public Task<string?> NextLineOrEndAsync() => _process.StandardOutput.ReadLineAsync().WithPatience();
 
     public async Task SendAsync(string command)

@@ -3,19 +3,19 @@ using StackExchange.Redis;
 namespace RedisLocking.TestWorker.Elections;
 
 /// <summary>
-/// A candidate that never gives up. While it leads it writes its token to the end of a list in Redis, over and over, in transactions that its leadership guards: so the list says in
-/// which order leaders wrote.
+/// An election candidate that campaigns indefinitely. While it's the leader, it repeatedly appends its fencing token to a Redis list in guarded
+/// transactions, so the list records the order in which leaders wrote.
 /// </summary>
 internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer connection, Action<string> write)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    // For a transaction whose connection was cut.
+    // The timeout for a transaction whose connection was closed.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private volatile ILeadership? _leadership;
 
-    /// <summary>Campaigns until its process ends; what it did not expect is said, and ends it.</summary>
+    /// <summary>Campaigns until the process exits. An unexpected exception is reported and stops the campaign.</summary>
     public async Task RunAsync(string name, string value, string list, TimeSpan ttl)
     {
         try
@@ -29,7 +29,10 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
         }
     }
 
-    /// <summary>Ends the leadership that has this token. Redis names a leader before its process has heard of the grant, so this waits for it.</summary>
+    /// <summary>
+    /// Resigns the leadership with the specified fencing token. Redis can report a leader before that process is notified, so this method waits for
+    /// the notification.
+    /// </summary>
     public async Task ResignAsync(FencingToken token)
     {
         ILeadership? leadership;
@@ -74,7 +77,7 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
             }
             catch (Exception outage) when (outage is LockUnavailableException or RedisException or RedisCommandException or TimeoutException or OperationCanceledException)
             {
-                // Whether it was written, nobody knows; the next one shows whether it still leads.
+                // The outcome of the write is unknown. The next write determines whether this candidate is still the leader.
             }
 
             await Task.Delay(Pause);

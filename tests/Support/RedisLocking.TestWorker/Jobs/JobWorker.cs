@@ -5,8 +5,8 @@ using RedisLocking.Jobs;
 namespace RedisLocking.TestWorker.Jobs;
 
 /// <summary>
-/// A server whose clock is ahead, with a job for each second. Each run writes "running OCCURRENCE", and ends when it has read a line, so
-/// the test can kill or stop the winner first.
+/// Simulates an application instance whose clock is ahead and that runs a job every second. Each run prints "running OCCURRENCE" and completes after
+/// reading a line, so the test can first kill or pause the process that runs it.
 /// </summary>
 internal static class JobWorker
 {
@@ -15,9 +15,10 @@ internal static class JobWorker
 
     private static readonly LeaseOptions Lease = new() { Ttl = TimeSpan.FromSeconds(1) };
 
+    /// <summary>Runs the job until the process exits.</summary>
     /// <param name="redis">The connection string.</param>
-    /// <param name="scheduler">"cron" runs a cron job. "own" calls the job for each second since <paramref name="first"/>, by its own clock.</param>
-    /// <param name="ahead">How far its clock is ahead.</param>
+    /// <param name="scheduler">"cron" uses a cron job. "own" calls the job for each second since <paramref name="first"/>, based on the local clock.</param>
+    /// <param name="ahead">How far the clock is ahead.</param>
     /// <param name="first">The first occurrence.</param>
     public static async Task RunAsync(string redis, string scheduler, TimeSpan ahead, DateTimeOffset first)
     {
@@ -48,14 +49,14 @@ internal static class JobWorker
             }
             catch (LockException)
             {
-                // The next call finds out whether the occurrence still has to run.
+                // The next call determines whether the occurrence still has to run.
             }
         }
     }
 
     private sealed class Report : ICronJob
     {
-        // It ignores its token, so a run that was stopped goes on to its end.
+        // Ignore the cancellation token, so that a paused run continues to completion.
         public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
         {
             Console.WriteLine($"running {run.Occurrence.ToUnixTimeSeconds()}");

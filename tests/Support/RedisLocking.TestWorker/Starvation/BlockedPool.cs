@@ -1,6 +1,6 @@
 namespace RedisLocking.TestWorker.Starvation;
 
-/// <summary>Blocks every thread that the thread pool has, and those that it adds meanwhile, until it is disposed.</summary>
+/// <summary>Blocks all thread pool threads, including newly added threads, until it's disposed.</summary>
 internal sealed class BlockedPool : IDisposable
 {
     private const int Requests = 400;
@@ -13,6 +13,6 @@ internal sealed class BlockedPool : IDisposable
             ThreadPool.UnsafeQueueUserWorkItem(static release => ((ManualResetEventSlim)release!).Wait(), _release);
     }
 
-    // Those that have not begun yet still look at it, so it stays.
+    // Don't dispose the event, because work items that haven't started yet still wait on it.
     public void Dispose() => _release.Set();
 }

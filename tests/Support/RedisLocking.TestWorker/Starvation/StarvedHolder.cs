@@ -4,21 +4,22 @@ using StackExchange.Redis;
 namespace RedisLocking.TestWorker.Starvation;
 
 /// <summary>
-/// Holds locks while every thread of the thread pool is blocked. Says ready when it has them, and waits for a line. Then it says blocked,
-/// <c>lost NAME TIMESTAMP</c> as soon as a token says so, and ended.
+/// Holds locks while every thread pool thread is blocked. It prints <c>ready</c> after acquiring the locks, and waits for an input line. It then
+/// prints <c>blocked</c>, <c>lost NAME TIMESTAMP</c> for each canceled token, and finally <c>ended</c>.
 /// </summary>
 /// <remarks>
-/// The locks are <c>kept</c>, <c>limited</c> with a MaxHold, <c>run</c> under RunAsync, whose token counts, and <c>one</c> and <c>two</c>, which are
-/// held together as <c>both</c>.
+/// The locks are <c>kept</c>, <c>limited</c> (with MaxHold), <c>run</c> (observed through the RunAsync cancellation token), and <c>one</c> and
+/// <c>two</c>, which are acquired together and reported as <c>both</c>.
 /// </remarks>
 internal static class StarvedHolder
 {
-    // On a busy machine a process that has just started may need many times the usual deadline for its first call.
+    // On a busy machine, the first call of a new process can take much longer than the default deadline.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <param name="redis">HOST:PORT.</param>
-    /// <param name="client"><c>own</c>: the provider makes its client. <c>given</c>: it is given one.</param>
-    /// <param name="ttl">Of the leases.</param>
+    /// <summary>Acquires the locks and reports their loss.</summary>
+    /// <param name="redis">The endpoint, as HOST:PORT.</param>
+    /// <param name="client"><c>own</c> if the provider creates its client, or <c>given</c> if a client is passed to it.</param>
+    /// <param name="ttl">The lease TTL.</param>
     /// <param name="length">How long the threads are blocked.</param>
     public static async Task RunAsync(string redis, string client, TimeSpan ttl, TimeSpan length)
     {
@@ -36,7 +37,7 @@ internal static class StarvedHolder
         }
         catch (LockLostException)
         {
-            // It said so.
+            // The loss has already been reported.
         }
 
         await Console.Out.WriteLineAsync("ended");
