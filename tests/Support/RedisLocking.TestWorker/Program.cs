@@ -10,10 +10,22 @@ using StackExchange.Redis;
 
 // Acquires locks on command, so that a test can pause or kill a lock holder in another process.
 //   dotnet RedisLocking.TestWorker.dll HOST:PORT [POSTGRES]
-// Reads one command per line: acquire NAME WAIT_MS TTL_MS [KIND [TIMES]], session TTL_MS (used by the KIND "session"), register USER fenced|unfenced, release,
-// loop WHAT SEED TASKS LENGTH_MS HOLD_MS TTL_MS (see Loop.cs), elect NAME VALUE LIST TTL_MS, resign TOKEN, exit. Writes a line for
-// whatever happens: ready, opened, granted TOKEN, refused, unavailable, lost, released true|false; for a registration: looked, upon
-// which it waits for a line before it writes, then registered, found, or stale; for an election: leads TOKEN, resigned true|false. Exits when its standard input is closed.
+//
+// The worker reads one command per line, and exits when its standard input is closed:
+//   acquire NAME WAIT_MS TTL_MS [KIND [TIMES]]
+//   session TTL_MS (opens the session that the KIND "session" uses)
+//   register USER fenced|unfenced
+//   release
+//   loop TARGET SEED TASKS LENGTH_MS HOLD_MS TTL_MS (see LockLoop.cs)
+//   campaign NAME VALUE TTL_MS
+//   elect NAME VALUE LIST TTL_MS
+//   resign TOKEN
+//   exit
+//
+// It writes one line per event: "ready", "opened", "granted TOKEN", "refused", "unavailable", "lost", or "released true|false".
+// A registration writes "looked", waits for an input line, and then writes "registered", "found", or "stale".
+// An election writes "leads TOKEN" and "resigned true|false".
+//
 // With "starved" as the second argument it blocks its thread pool while it holds locks: see Starvation/StarvedHolder.cs.
 // With "migrate" as the second argument it acquires locks during a migration: see Migration/MigratingWorker.cs.
 // With "job" as the second argument it runs a job each second: see Jobs/JobWorker.cs.

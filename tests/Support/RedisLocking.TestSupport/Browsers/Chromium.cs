@@ -28,6 +28,8 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     public static Task<IBrowser> LaunchAsync(IPlaywright playwright) => playwright.Chromium.LaunchAsync(new()
     {
         ExecutablePath = Find(),
+
+        // The Chromium sandbox doesn't start as root.
         Args = Environment.IsPrivilegedProcess ? ["--no-sandbox", "--disable-dev-shm-usage"] : ["--disable-dev-shm-usage"],
         Timeout = 120_000,
     });

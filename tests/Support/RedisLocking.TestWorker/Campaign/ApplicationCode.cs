@@ -23,8 +23,8 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
     /// <summary>Attaches the specified parts: <c>logger</c>, <c>meters</c>, <c>activities</c>, or <c>lost</c>.</summary>
     public void Plug(string[] parts)
     {
-        _unplugged = new TaskCompletionSource();
         _parts = parts;
+        _unplugged = new TaskCompletionSource();
         _meters = parts.Contains("meters") ? ListenToMeters() : null;
         _activities = parts.Contains("activities") ? ListenToActivities() : null;
     }
