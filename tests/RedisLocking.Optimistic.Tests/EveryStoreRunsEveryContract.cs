@@ -3,7 +3,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests;
 
-/// <summary>Keeps a new store, or a new suite, from being left out quietly.</summary>
+/// <summary>Verifies that no store implementation or contract suite is left untested.</summary>
 [Tier.Unit]
 public sealed class EveryStoreRunsEveryContract
 {

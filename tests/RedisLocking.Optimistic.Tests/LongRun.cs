@@ -2,16 +2,16 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic.Tests;
 
-/// <summary>How much a test does: what fits into every run, or as much as the environment says.</summary>
+/// <summary>Provides test sizes. The defaults suit every test run, and environment variables override them for longer runs.</summary>
 internal static class LongRun
 {
-    /// <summary><c>OPTIMISTIC_ROUNDS</c>: how often two add to one value at the same time. Once by hand: 10,000.</summary>
+    /// <summary>Gets how often two callers concurrently add to one value (<c>OPTIMISTIC_ROUNDS</c>). Use 10,000 for a long run.</summary>
     public static int Rounds { get; } = Number("OPTIMISTIC_ROUNDS", usual: 200);
 
-    /// <summary><c>OPTIMISTIC_NUMBERS</c>: how many numbers eight processes take. Once by hand: 1,000,000.</summary>
+    /// <summary>Gets how many sequence numbers eight processes allocate (<c>OPTIMISTIC_NUMBERS</c>). Use 1,000,000 for a long run.</summary>
     public static int Numbers { get; } = Number("OPTIMISTIC_NUMBERS", usual: 20_000);
 
-    /// <summary><c>OPTIMISTIC_SECONDS</c>: how long eight processes write while eight watches read. By hand: 60.</summary>
+    /// <summary>Gets how long eight processes write while eight watches read (<c>OPTIMISTIC_SECONDS</c>). Use 60 for a long run.</summary>
     public static TimeSpan Duration { get; } = TimeSpan.FromSeconds(Number("OPTIMISTIC_SECONDS", usual: 3));
 
     private static int Number(string name, int usual) =>

@@ -1,7 +1,7 @@
 using RedisLocking.Optimistic.Tests.History;
 using RedisLocking.Optimistic.Tests.Sequences;
 
-// The tests; or, as one of them starts it, a process that takes numbers or writes entries.
+// Runs the tests. Some tests also start this program as a child process that allocates sequence numbers or writes entries.
 switch (args)
 {
     case ["numbers", .. var options]:

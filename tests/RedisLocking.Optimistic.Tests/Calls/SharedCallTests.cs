@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>Calls that travel together: each is made or fails by itself.</summary>
+/// <summary>Verifies that batched calls succeed or fail independently.</summary>
 [Tier.System]
 public sealed class SharedCallTests : DedicatedRedisTestBase
 {
@@ -32,7 +32,7 @@ public sealed class SharedCallTests : DedicatedRedisTestBase
 
         var entries = await Task.WhenAll(puts).WithPatience();
 
-        (_network.ScriptCalls - before).ShouldBe(InFlight + 2, "two on their way, and the others in two");
+        (_network.ScriptCalls - before).ShouldBe(InFlight + 2, "two calls are sent immediately, and the rest are sent in two batches");
         entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, InFlight + Waiting).Select(key => ($"key:{key}", key)));
         entries.Select(entry => entry.ModifyRevision).Distinct().Count().ShouldBe(entries.Length);
         (await _store.GetAllAsync<int>(entries.Select(entry => entry.Key))).ShouldBe(entries);
@@ -96,7 +96,7 @@ public sealed class SharedCallTests : DedicatedRedisTestBase
         _network.HoldReplies();
         var sent = Enumerable.Range(0, InFlight).Select(key => hasty.PutAsync($"sent:{key}", 1).AsTask()).ToList();
 
-        // Each fills a batch, so that no more calls are sent when the first ones turn out to be slow.
+        // Each of these calls fills a batch, so no further calls are sent when the first replies are slow.
         var large = Enumerable.Range(0, MaxInFlight).Select(key => hasty.PutAsync($"large:{key}", new string('a', 40_000)).AsTask()).ToList();
         using var unwanted = new CancellationTokenSource();
         var cancelled = hasty.PutAsync("cancelled", 1, unwanted.Token).AsTask();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Calls;
 
-/// <summary>Answers that take most of the default deadline of 2 s, on a clock that the test moves.</summary>
+/// <summary>Uses a manual clock to test replies that take most of the default two-second deadline.</summary>
 [Tier.System]
 public sealed class SlowNetworkTests : DedicatedRedisTestBase
 {
@@ -72,7 +72,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_call_whose_deadline_has_passed_is_not_sent_again_with_the_others_of_its_batch()
     {
-        // The long deadline leaves the later call 7 s for the pauses in which it waits for a new connection.
+        // The long deadline gives the later call 7 seconds for retry delays while it waits for a new connection.
         await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) }, _time);
         await store.PutAsync("a", 2).WithPatience();
         _network.HoldReplies();

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Connections;
 
-/// <summary>The store's own client follows a name and a password, and warns of eviction.</summary>
+/// <summary>Verifies that the library-managed client handles endpoint changes and password rotation, and warns about eviction.</summary>
 [Tier.System]
 public sealed class StoreConnectionTests
 {
@@ -27,7 +27,7 @@ public sealed class StoreConnectionTests
         await redis.LeaveFormerBehindAsync();
         await writer.PutAsync("a", 3);
 
-        // The client itself would ask for the role after a minute.
+        // Time out before one minute, when the client library would check the server role itself.
         (await watch.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(40))).ShouldBeTrue();
         watch.Current.Entry!.Value.ShouldBe(3);
     }

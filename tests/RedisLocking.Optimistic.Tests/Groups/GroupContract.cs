@@ -2,7 +2,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Groups;
 
-/// <summary>A version that several entries share.</summary>
+/// <summary>Tests the version that is shared by a group of entries.</summary>
 public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {

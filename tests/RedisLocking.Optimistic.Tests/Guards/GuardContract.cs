@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Guards;
 
-/// <summary>Transactions that depend on a lease.</summary>
+/// <summary>Tests transactions that are guarded by a lease.</summary>
 public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -20,7 +20,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(1);
     }
 
-    // Within a process a lock passes on under one id, which then stands in the store for another lease.
+    // A local handoff reuses the lease ID in the store, so that ID then represents a different lease.
     [Fact]
     public async Task A_lease_that_was_passed_on_inside_the_process_is_not_held_by_its_former_holder()
     {
@@ -64,7 +64,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
         var first = await one.AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
-        // A waiter changes the form in which Redis has the holder.
+        // A waiter changes how Redis stores the holder.
         var waiting = Tested.Locks.WriteLock(Tested.LockName).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask();
         (await Tested.Locks.ReadLock(Tested.LockName).TryAcquireAsync(TimeSpan.FromMilliseconds(50))).ShouldBeNull();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 2)).CommitAsync()).Succeeded.ShouldBeTrue();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Guards;
 
-/// <summary>A store and a lock in two logical databases of one server: no transaction sees both.</summary>
+/// <summary>Tests a store and a lock in different logical databases, which one transaction can't access together.</summary>
 [Tier.Redis]
 public sealed class OtherDatabaseTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {

@@ -1,9 +1,9 @@
 namespace RedisLocking.Optimistic.Tests.Histories;
 
-/// <summary>A transaction that committed, by the versions of what it read and of what it wrote. Version 0: there was nothing.</summary>
-/// <param name="Name">To tell it from others.</param>
-/// <param name="Reads">Each read, in its order; a key may be read twice.</param>
-/// <param name="Writes">The version that it gave to each key.</param>
+/// <summary>Records the versions that a committed transaction read and wrote. Version 0 means that the entry didn't exist.</summary>
+/// <param name="Name">A name that identifies the transaction.</param>
+/// <param name="Reads">The reads, in order. A key can be read more than once.</param>
+/// <param name="Writes">The version written for each key.</param>
 internal sealed record CommittedTransaction(string Name, IReadOnlyList<(string Key, long Version)> Reads, IReadOnlyDictionary<string, long> Writes)
 {
     public override string ToString() => Name;

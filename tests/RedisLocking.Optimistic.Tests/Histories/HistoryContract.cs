@@ -2,7 +2,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Histories;
 
-/// <summary>What transactions saw of one another under each level, searched for cycles.</summary>
+/// <summary>Checks the recorded transaction history of each isolation level for dependency cycles.</summary>
 public abstract class HistoryContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -22,7 +22,7 @@ public abstract class HistoryContract<TFixture>(TFixture fixture) : StoreContrac
         history.Sum(one => one.Writes.Count).ShouldBePositive();
     }
 
-    // Updates are lost there, but nobody reads what is not committed, and no two commits are mixed.
+    // ReadCommitted allows lost updates, but not dirty reads or interleaved commits.
     [Fact]
     public async Task What_was_read_of_committed_values_has_no_cycle_of_writes_and_their_reads()
     {

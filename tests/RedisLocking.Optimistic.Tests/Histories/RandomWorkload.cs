@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Histories;
 
-/// <summary>Transactions by chance over few entries, and what they saw.</summary>
+/// <summary>Runs random transactions on a few entries and records what they read and wrote.</summary>
 internal static class RandomWorkload
 {
     private const int Workers = 8;
@@ -21,7 +21,7 @@ internal static class RandomWorkload
         var history = new List<CommittedTransaction>();
         for (var round = 0; round < rounds; round++)
         {
-            // The same steps in every attempt: a read or a write of some entry.
+            // Choose the reads and writes up front, so that every attempt performs the same steps.
             var steps = Enumerable.Range(0, random.Next(2, 6)).Select(_ => (Key: $"k{random.Next(Keys)}", Writes: random.Next(2) == 0)).ToList();
             history.Add(await RunOneAsync(store, options, $"{worker}/{round}", steps));
         }
@@ -40,7 +40,7 @@ internal static class RandomWorkload
                 var mine = new HashSet<string>(StringComparer.Ordinal);
                 foreach (var (key, writes) in steps)
                 {
-                    // Transactions overlap, even on a machine with one free processor.
+                    // Yield so that transactions overlap even on a single processor.
                     await Task.Yield();
                     if (writes && mine.Add(key))
                         tx.Put(key, name);

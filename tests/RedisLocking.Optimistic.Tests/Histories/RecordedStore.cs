@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Optimistic.Tests.Histories;
 
-/// <summary>A store that remembers the versions which the last transaction of a flow gave to what it wrote. A seeded bug is one of these that changes what is asked.</summary>
+/// <summary>Wraps a store and records the versions that the transactions of an async flow write. Derived classes inject bugs by changing requests.</summary>
 internal class RecordedStore(IVersionedStore store) : IVersionedStore
 {
     private static readonly AsyncLocal<Dictionary<string, long>?> Written = new();
@@ -11,12 +11,12 @@ internal class RecordedStore(IVersionedStore store) : IVersionedStore
 
     public TimeProvider TimeProvider => store.TimeProvider;
 
-    /// <summary>What the flow that begins here writes.</summary>
+    /// <summary>Starts recording the writes of the current async flow.</summary>
     public static Dictionary<string, long> BeginFlow() => Written.Value = new(StringComparer.Ordinal);
 
     public async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
     {
-        // So that flows of a store which answers at once are interleaved as well.
+        // Yield so that flows interleave even if the store completes synchronously.
         await Task.Yield();
         var changed = Change(request);
         var reply = Change(request, await store.ExecuteAsync(changed, cancellationToken));

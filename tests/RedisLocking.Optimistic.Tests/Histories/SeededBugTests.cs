@@ -1,10 +1,10 @@
 namespace RedisLocking.Optimistic.Tests.Histories;
 
-/// <summary>The checker is worth something: stores with a mistake in them, and what it says of them.</summary>
+/// <summary>Verifies that the serializability checker detects bugs that are injected into a store.</summary>
 [Tier.Unit]
 public sealed class SeededBugTests
 {
-    // A mistake shows only when transactions overlap in a certain way, which the scheduler decides. So there are many of them.
+    // A bug appears only when transactions overlap in a specific way, which depends on scheduling, so run many rounds.
     private const int Rounds = 300;
 
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];

@@ -1,21 +1,21 @@
 namespace RedisLocking.Optimistic.Tests.Histories;
 
-/// <summary>Why one transaction must come before another in every order that explains what was seen.</summary>
+/// <summary>Specifies why one transaction must precede another in any equivalent serial order.</summary>
 internal enum Dependency
 {
-    /// <summary>The later one wrote the next version of what the first wrote.</summary>
+    /// <summary>The later transaction overwrote a version that the first one wrote.</summary>
     WriteWrite,
 
-    /// <summary>The later one read what the first wrote.</summary>
+    /// <summary>The later transaction read a version that the first one wrote.</summary>
     WriteRead,
 
-    /// <summary>The later one wrote the next version of what the first read.</summary>
+    /// <summary>The later transaction overwrote a version that the first one read.</summary>
     ReadWrite,
 }
 
 /// <summary>
-/// Who must come before whom (Adya's direct serialization graph). Versions of a key are numbered in the order of its writes, so the graph is known, and
-/// nothing has to be guessed: a history is serializable if and only if it has no cycle.
+/// Represents Adya's direct serialization graph. The versions of a key are numbered in write order, so all edges are known. A history is serializable
+/// if and only if the graph has no cycle.
 /// </summary>
 internal sealed class SerializationGraph
 {
@@ -27,7 +27,7 @@ internal sealed class SerializationGraph
         var writers = history.SelectMany(one => one.Writes.Select(write => (write.Key, Version: write.Value, Writer: one)))
             .GroupBy(write => write.Key).ToDictionary(writes => writes.Key, writes => writes.OrderBy(write => write.Version).ToList());
 
-        // Two that wrote one version have each lost the other's write.
+        // If two transactions wrote the same version, each one overwrote the other.
         foreach (var (_, writes) in writers)
         {
             foreach (var (earlier, later) in writes.Zip(writes.Skip(1)))
@@ -51,8 +51,8 @@ internal sealed class SerializationGraph
         }
     }
 
-    /// <summary>A cycle of transactions, as sentences; null when there is none.</summary>
-    /// <param name="counted">Which dependencies count; null: all.</param>
+    /// <summary>Returns a description of each edge in a cycle, or null if there is no cycle.</summary>
+    /// <param name="counted">Selects the dependencies to consider, or null for all.</param>
     public IReadOnlyList<string>? FindCycle(Func<Dependency, bool>? counted = null)
     {
         var finished = new HashSet<CommittedTransaction>();

@@ -5,9 +5,9 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>
-/// Eight processes write a hundred keys while they are killed and the primary fails, for some seconds or as long as
-/// <c>OPTIMISTIC_SECONDS</c> says. Eight watches see each change that was kept once and in order, and are told of each that they
-/// have seen and that was lost. Any revision shows what a replay of the changes gives.
+/// Eight processes write 100 keys while processes are killed and the primary fails over. The test runs for a few seconds, or for
+/// <c>OPTIMISTIC_SECONDS</c>. Eight watches must receive each surviving change once and in order, and must be notified of each received change that
+/// was lost. Reading any revision must match a replay of the changes.
 /// </summary>
 [Tier.System]
 public sealed class EveryChangeTests(ITestOutputHelper output)
@@ -64,7 +64,7 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         }
     }
 
-    // Returns how many processes and primaries were killed.
+    // Runs the writers, and returns the number of writer processes and primaries that were killed.
     private static async Task<(int Kills, int Failovers)> WriteAsync(RedisWithSentinels redis, RedisVersionedStore store)
     {
         var random = new Random(8);
@@ -82,7 +82,7 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
                 if (clock.Elapsed < BetweenFailovers * (failovers + 0.5))
                     continue;
 
-                // The time counts in which somebody can write.
+                // Measure only the time during which writes are possible.
                 clock.Stop();
                 failovers++;
                 var failed = redis.Primary;
@@ -116,10 +116,11 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         writer.Dispose();
     }
 
-    // When it is told of a loss, it takes back its last change and goes on before that.
+    // Collects changes. When a loss is reported, discards the last change and resumes from the previous one.
     private static async Task<(List<Change<int>> Changes, List<ChangePosition> Lost)> FollowAsync(RedisVersionedStore store, long began)
     {
-        var (changes, lost) = (new List<Change<int>>(), new List<ChangePosition>());
+        var changes = new List<Change<int>>();
+        var lost = new List<ChangePosition>();
         while (true)
         {
             try

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>The history in Redis: writers that do not know it, and the limit by age.</summary>
+/// <summary>Tests the history in Redis, including writers that don't support it and the age limit.</summary>
 [Tier.Redis]
 public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -78,7 +78,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await WriteAsync();
         (await _store.GetAsOfAsync<int>("a", first.ModifyRevision)).ShouldBe(first);
 
-        // A microsecond, so that the test need not wait for an hour.
+        // Set the maximum age to one microsecond, so the test doesn't have to wait an hour.
         await _redis.SendAsync("HSET", "store:revision:history", "age", "1");
         await WriteAsync();
 

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Watches that have seen changes which a failover then lost. The new server has made others, with smaller revisions.</summary>
+/// <summary>Tests watches that received changes that were then lost in a failover. The new primary has other changes with lower revisions.</summary>
 [Tier.Redis]
 public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -53,7 +53,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     [InlineData(false)]
     public async Task A_watch_that_follows_a_listing_is_told_if_a_listed_change_is_lost(bool isFirstListing)
     {
-        // The first listing takes a revision that is no change.
+        // The first listing consumes a revision without recording a change.
         if (!isFirstListing)
             await _store.CountAsync(KeyRange.All);
         await BeginToLoseAsync();
@@ -156,7 +156,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         (await _store.ListChangesAsync<int>(KeyRange.All, refused.OldestRevision).LastAsync()).Revision.ShouldBe(kept.ModifyRevision);
     }
 
-    // Returns when Redis has answered the first read of the watch. A later watch from the same place is read with it, or after it.
+    // Starts a watch and waits until its first read has completed. A second watch from the same position is read with it or after it.
     private async Task<(IAsyncEnumerator<Change<int>> Watch, Task<bool> Waiting)> WaitAsync(KeyRange range, long after)
     {
         var watch = _store.WatchAsync<int>(range, after).GetAsyncEnumerator();
@@ -167,7 +167,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         return (watch, waiting);
     }
 
-    // The changes from now on will be lost. The clock of the other server is an hour behind.
+    // Takes a backup, so that subsequent changes can be lost. Simulates a replica whose clock is one hour behind.
     private async Task BeginToLoseAsync()
     {
         await _redis.SendAsync("EVAL", Backup + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key) or '') end", "0");

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>The limits of the history in memory, with a clock of the test.</summary>
+/// <summary>Tests the history limits of the in-memory store with a fake clock.</summary>
 [Tier.Unit]
 public sealed class MemoryHistoryLimitsTests
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>A store of another library, whose history has only the members of the second release.</summary>
+/// <summary>Tests a third-party store whose history implements only the members from the second release.</summary>
 [Tier.Unit]
 public sealed class OtherHistoryTests
 {

@@ -2,7 +2,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Earlier states of entries, and the changes between them.</summary>
+/// <summary>Tests reading previous versions of entries and the changes between them.</summary>
 public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -51,7 +51,8 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
             change.Revision.ShouldBeGreaterThanOrEqualTo(last);
             if (change.Revision > last)
                 states.ShouldContain(known => known.Revision == last && known.Values.SequenceEqual(Keys.Select(key => replayed[key])));
-            (last, replayed[change.Key]) = (change.Revision, change.Entry?.Value);
+            last = change.Revision;
+            replayed[change.Key] = change.Entry?.Value;
         }
 
         last.ShouldBe(states[^1].Revision);
@@ -119,7 +120,7 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var began = (await Store.PutAsync("a", 0)).ModifyRevision;
-        // The first listing builds an index, which takes a revision.
+        // The first listing builds an index, which consumes a revision.
         await Store.CountAsync(KeyRange.All);
 
         await Store.History.CompactAsync(StoreLimits.MaxNumber);

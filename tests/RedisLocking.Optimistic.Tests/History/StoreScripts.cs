@@ -3,16 +3,16 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Changes the history in Redis behind the back of the store.</summary>
+/// <summary>Modifies the history directly in Redis, bypassing the store.</summary>
 internal static class StoreScripts
 {
-    /// <summary>Adds microseconds to the revision, and keeps its marks. Revisions follow the clock, so for the history this time has passed.</summary>
+    /// <summary>Adds microseconds to the revision and preserves its markers. Revisions follow the clock, so the history treats this as elapsed time.</summary>
     public const string Skip = """
         local marks, digits, rest = string.match(redis.call('GET', KEYS[1]), '^(%a*0*)(%d+)(.*)$')
         redis.call('SET', KEYS[1], marks .. string.format('%.0f', digits + ARGV[1]) .. rest)
         """;
 
-    // The commands of the second release for a limit by number, and the way in which it reads and writes the revision.
+    // Reproduces how the second release enforces MaxVersions and how it reads and writes the revision.
     private const string Trim = """
         local id = redis.call('LPOP', KEYS[1] .. ':of:' .. ARGV[1])
         redis.call('XDEL', KEYS[1] .. ':changes', id)
@@ -25,6 +25,6 @@ internal static class StoreScripts
     public static Task SkipRevisionsAsync(this RespConnection redis, TimeSpan time) =>
         redis.SendAsync("EVAL", Skip, "1", "store:revision", ((long)time.TotalMicroseconds).ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Removes the oldest change of an entry as a write of the second release does.</summary>
+    /// <summary>Removes the oldest change of an entry in the same way as the second release.</summary>
     public static Task TrimAsSecondReleaseAsync(this RespConnection redis, string key) => redis.SendAsync("EVAL", Trim, "1", "store:revision", key);
 }

@@ -2,14 +2,15 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>A process that changes entries until it is killed: it writes and deletes them, two at once, and some for a short time only.</summary>
+/// <summary>A process that changes entries until it's killed. It performs puts, deletes, two-key transactions, and puts with short lifetimes.</summary>
 internal static class StoreWriter
 {
     public const int KeyCount = 100;
 
     public static string Key(int number) => string.Create(CultureInfo.InvariantCulture, $"{{group:{number % 10}}}:{number}");
 
-    /// <param name="options">The server, and the seed of the choices.</param>
+    /// <summary>Writes entries indefinitely.</summary>
+    /// <param name="options">The connection string and the random seed.</param>
     public static async Task RunAsync(string[] options)
     {
         await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = options[0], OperationDeadline = TimeSpan.FromSeconds(30) });

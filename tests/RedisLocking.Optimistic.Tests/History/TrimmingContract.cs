@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Limits that remove the states of single entries, and what they leave for the readers of others.</summary>
+/// <summary>Tests limits that trim the history of individual entries, and their effect on readers of other entries.</summary>
 public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -80,7 +80,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         await Store.Txn().Then(Op.Delete("deleted"), Op.Delete("again")).CommitAsync();
         await Store.PutAsync("again", 2);
         await Store.PutAsync("quiet", 2);
-        await Eventually.BecomesTrueAsync(async () => await Store.GetAsync<int>("{g}:ended") is null, "the entry has ended");
+        await Eventually.BecomesTrueAsync(async () => await Store.GetAsync<int>("{g}:ended") is null, "the entry has expired");
         await Store.History.EnableAsync(new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
         var recent = await Store.PutAsync("recent", 1);
         (await Store.GetAsOfAsync<int>("deleted", deleted.ModifyRevision)).ShouldBe(deleted);

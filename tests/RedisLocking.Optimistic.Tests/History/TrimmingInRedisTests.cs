@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>What the removal of states leaves in Redis, also beside processes of the second release.</summary>
+/// <summary>Tests the data that trimming leaves in Redis, including when processes of the second release use the same store.</summary>
 [Tier.Redis]
 public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -36,7 +36,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await TrimBusyAsync();
         (await QuietAsync()).Count.ShouldBe(2);
 
-        // Both leave the field dropped as it is, because it has a later change.
+        // Neither case updates the "dropped" field, because it already refers to a later change.
         if (bySecondRelease)
         {
             await _redis.TrimAsSecondReleaseAsync("quiet");
@@ -71,7 +71,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     {
         const int entries = 100;
         await Task.WhenAll(Enumerable.Range(0, entries).Select(async number => await _store.PutAsync($"code:{number}", 0, Lifetime.Of(TimeSpan.FromMilliseconds(1)))));
-        await Eventually.BecomesTrueAsync(async () => await _store.CountAsync(KeyRange.Prefix("code:")) == 0, "the entries have ended");
+        await Eventually.BecomesTrueAsync(async () => await _store.CountAsync(KeyRange.Prefix("code:")) == 0, "the entries have expired");
         var last = await _store.ListChangesAsync<int>(KeyRange.All, _began).LastAsync();
         await _redis.SkipRevisionsAsync(Later);
 
@@ -97,7 +97,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
 
         await TrimBusyAsync();
 
-        // The watch goes back to the change that it has returned, so that one must stay.
+        // The watch rewinds to the last change that it returned, so that change must be retained.
         await _store.History.EnableAsync(new HistoryLimits { MaxVersions = 2 });
         await _store.PutAsync("quiet", 2);
 
@@ -110,7 +110,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await _store.PutAsync("quiet", 1);
         await TrimBusyAsync();
 
-        // Its steps write neither the floor nor the revision.
+        // The second release updates neither the floor nor the revision during these steps.
         foreach (var key in (string[])["begin", "quiet"])
             await _redis.SendAsync("XDEL", "store:revision:changes", (await _redis.SendAsync("LPOP", $"store:revision:of:{key}")).Text!);
 

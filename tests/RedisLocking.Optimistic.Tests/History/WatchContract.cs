@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Streams of changes.</summary>
+/// <summary>Tests watches, which stream changes.</summary>
 public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -136,7 +136,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await OtherStore.PutAsync("a", "first");
         await Task.WhenAll(slow.NextAsync(), quick.NextAsync());
 
-        // More than is kept for a consumer.
+        // These changes exceed the buffer of one consumer.
         for (var length = 500_000; length < 500_000 + changes; length++)
         {
             await OtherStore.PutAsync("a", new string('a', length));

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>What many watches of one process cost, counted by a proxy before Redis.</summary>
+/// <summary>Measures the Redis traffic of many watches in one process by using a proxy.</summary>
 [Tier.System]
 public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -40,7 +40,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
         many.ShouldBeLessThanOrEqualTo(2 * one);
 
-        // As much again is written to a key that is not watched.
+        // The same amount of data is also written to a key that isn't watched.
         one.ShouldBeInRange(changes * Kilobyte.Length, 2 * changes * Kilobyte.Length);
 
         string KeyOf(int number) => $"key:{number % keys}";
@@ -74,13 +74,13 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
         var watches = positions.Select(one => (continues ? store.WatchAsync<int>(KeyRange.Key(one.Key), one.Value) : store.WatchAsync<int>(KeyRange.Key(one.Key))).FirstAsync().AsTask()).ToList();
 
-        // Calls of one kind are sent in their order, so this one returns after all watches know where they begin.
+        // Calls of one type are sent in order, so this call completes after all watches have their start position.
         await ((RedisStoreHistory)store.History).RemoveEndedAsync(new("", _prefix, ""));
         await _writer.ChangeAllAsync([.. positions.Keys.Select(key => EntryChange.Put(key, 1))]);
 
         (await Task.WhenAll(watches).WithPatience()).ShouldAllBe(change => change.Entry!.Value == 1);
 
-        // Two calls are in flight, so a call for each watch would take longer than the default deadline.
+        // Only two calls are in flight at a time, so one call per watch would exceed the default deadline.
         _network.ScriptCalls.ShouldBeLessThan(Many / 5);
     }
 
@@ -124,7 +124,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         // Catching up takes 200 reads.
         behind.IsCompleted.ShouldBeFalse();
 
-        // The consumer is busy, so its watch falls behind and joins these reads. A page with all changes has more than 10,000 bytes.
+        // The consumer is busy, so its watch falls behind and joins these reads. An unfiltered page would exceed 10,000 bytes.
         var (bytes, calls) = (_network.BytesToClient, _network.ScriptCalls);
         await _writer.PutAsync("a", 3);
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= calls + 10, "the other watch has read on");
@@ -146,7 +146,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
         await Task.Delay(TimeSpan.FromSeconds(2));
 
-        // One read follows the subscription, one its new connection, and one may have been under way.
+        // Allow one read after the subscription, one after its new connection, and one that might already be in flight.
         (_network.ScriptCalls - before).ShouldBeLessThanOrEqualTo(4 + (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds);
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => idle.WithPatience());

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Watches and listings when a replica takes over.</summary>
+/// <summary>Tests watches and listings during a failover.</summary>
 [Tier.System]
 public sealed class WatchFailoverTests
 {

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Watches whose connection breaks, or that hear no messages.</summary>
+/// <summary>Tests watches that lose their connection or receive no pub/sub messages.</summary>
 [Tier.Redis]
 public sealed class WatchOutageTests : DedicatedRedisTestBase
 {

@@ -4,7 +4,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 
 internal static class Watching
 {
-    /// <summary>Waits for the next change or page, which must come.</summary>
+    /// <summary>Waits for the next change or page, and asserts that there is one.</summary>
     public static async Task<T> NextAsync<T>(this IAsyncEnumerator<T> watch)
     {
         (await watch.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>The timer that finds a lease lost also renews all others, so it must not wait for the store.</summary>
+/// <summary>The timer that detects a lost lease also renews all other leases, so it must not wait for the store.</summary>
 [Tier.System]
 public sealed class EndedLeaseTests
 {
@@ -11,7 +11,8 @@ public sealed class EndedLeaseTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
-        var (time, clock) = (new ManualTime(), new WatchedClock());
+        var time = new ManualTime();
+        var clock = new WatchedClock();
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = network.Endpoint }, time);
         await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }, clock);
         await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -26,7 +27,7 @@ public sealed class EndedLeaseTests
         clock.WasRead.ShouldBeFalse();
     }
 
-    /// <summary>Each call of the store begins by reading its clock.</summary>
+    /// <summary>Detects store calls on one thread. Every store call starts by reading the clock.</summary>
     private sealed class WatchedClock : TimeProvider
     {
         private volatile Thread? _watched;

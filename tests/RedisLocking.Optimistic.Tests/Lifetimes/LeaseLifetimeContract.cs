@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>Entries that end with a lease or a session.</summary>
+/// <summary>Tests entries whose lifetime is bound to a lease or a session.</summary>
 public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>Entries that end after a time.</summary>
+/// <summary>Tests entries that expire after a duration.</summary>
 public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -39,7 +39,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         await Store.PutAsync("b", 1, Long);
         var first = await Store.PutAsync("a", 1, Short);
 
-        // Nothing is called until the watch has seen the end.
+        // Make no other call until the watch has observed the expiration.
         await OtherStore.WatchAsync<int>(KeyRange.Key("a"), first.ModifyRevision).FirstAsync().AsTask().WithPatience();
         var again = await Store.PutAsync("a", 2, Expected.Absent, Long);
         await Store.DeleteAsync("b");
@@ -106,5 +106,5 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         await Should.ThrowAsync<ArgumentNullException>(async () => await Store.PutAsync("a", 1, (Lifetime)null!));
     }
 
-    private Task EndOfAsync(string key) => Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has ended");
+    private Task EndOfAsync(string key) => Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has expired");
 }

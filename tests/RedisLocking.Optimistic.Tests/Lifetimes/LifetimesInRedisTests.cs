@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>Entries with a lifetime in Redis: other clients, crashed holders, and many ends at once.</summary>
+/// <summary>Tests entry lifetimes in Redis with other clients, crashed holders, and many simultaneous expirations.</summary>
 [Tier.Redis]
 public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -51,7 +51,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await _store.Txn().Then([.. keys.Select(key => Op.Put(key, 1, Short))]).CommitAsync();
         await Task.Delay(60);
 
-        // Each call removes some of them, and always those that it names.
+        // Each call removes some of the expired entries, always including the entries that it accesses.
         (await _store.GetAsync<int>(keys[^1])).ShouldBeNull();
         (await _redis.SendAsync("ZCARD", "store:revision:ends")).Number.ShouldBeGreaterThan(0);
         (await _store.CountAsync(KeyRange.Group("g"))).ShouldBe(0);
@@ -92,7 +92,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await using var reader = await _locks.ReadLock("worker").AcquireAsync(TimeSpan.Zero).WithPatience();
         await _store.PutAsync("a", 1, Lifetime.Of(reader));
 
-        // The grant of an upgrade, as it is until its process takes it over or gives it up.
+        // Simulate an upgrade that Redis has granted, but that the process hasn't accepted or abandoned yet.
         var id = reader.LeaseId;
         var number = id[(id.LastIndexOf('/') + 1)..^1];
         await _redis.SendAsync("DEL", "locks:{worker}");
@@ -112,7 +112,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
         try
         {
-            await Eventually.BecomesTrueAsync(async () => await _store.GetAsync<int>("{g}:a") is null, "the entry has ended");
+            await Eventually.BecomesTrueAsync(async () => await _store.GetAsync<int>("{g}:a") is null, "the entry has expired");
         }
         finally
         {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>Entries with a lifetime while their hash slot moves to another node of a Cluster.</summary>
+/// <summary>Tests entries with a lifetime while their hash slot migrates to another cluster node.</summary>
 [Tier.System]
 public sealed class MovingSlotTests
 {

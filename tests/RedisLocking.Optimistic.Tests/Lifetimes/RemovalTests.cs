@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>When entries that have ended are removed, what that costs, and what happens if it is not possible.</summary>
+/// <summary>Tests when expired entries are removed, what removal costs, and what happens when it fails.</summary>
 [Tier.System]
 public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -74,7 +74,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         for (var read = 0; read < 10; read++)
             (await ReadAsWatchAsync(last)).ShouldBeEmpty();
 
-        // A look at a lease is an MGET.
+        // Each lease check runs one MGET.
         var calls = (await _redis.SendAsync("INFO", "commandstats")).Text!.Split("cmdstat_mget:calls=")[1].Split(',')[0];
         int.Parse(calls, CultureInfo.InvariantCulture).ShouldBeLessThan(200);
         await _redis.SendAsync("DEL", "store:revision:checked", "locks:{0}", "locks:{39}");
@@ -92,7 +92,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
             keys.Add($"store:{{{number}}}");
         }
 
-        // As after a crash.
+        // Delete the locks directly, as if they had expired after a crash.
         await _redis.SendAsync(["DEL", .. Enumerable.Range(0, 35).Select(number => $"locks:{{{number}}}")]);
 
         await Eventually.BecomesTrueAsync(

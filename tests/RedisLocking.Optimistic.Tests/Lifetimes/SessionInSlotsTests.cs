@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
-/// <summary>Entries of several hash slots that end with one session.</summary>
+/// <summary>Tests entries in multiple hash slots that are bound to one session.</summary>
 [Tier.System]
 public sealed class SessionInSlotsTests : IAsyncLifetime
 {
@@ -42,7 +42,7 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
         else
             _locks.Dispose();
 
-        await Eventually.BecomesTrueAsync(async () => await CountAsync() == 0, "the entries have ended");
+        await Eventually.BecomesTrueAsync(async () => await CountAsync() == 0, "the entries have expired");
         foreach (var key in (string[])["node:1", "node:3"])
             await Should.ThrowAsync<LockLostException>(async () => await _store.PutAsync(key, 1, Lifetime.Of(session)));
     }

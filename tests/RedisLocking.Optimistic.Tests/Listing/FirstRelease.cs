@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>Writes entries as the first release does: it reads past the marks of the revision, and stores the next one without them.</summary>
+/// <summary>Writes entries like the first release, which ignores the revision's markers and stores the next revision without them.</summary>
 internal static class FirstRelease
 {
     private const string Put = """

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>The index is complete on servers that restrict scripts, and never silently incomplete.</summary>
+/// <summary>Verifies that the index is complete on servers that restrict scripts, and is never silently incomplete.</summary>
 [Tier.Redis]
 public sealed class IndexBuildTests
 {
@@ -54,7 +54,7 @@ public sealed class IndexBuildTests
     [Fact]
     public async Task A_build_begins_again_on_a_server_that_lacks_one_of_its_steps()
     {
-        // Before the third step, a replica is promoted that has only the first.
+        // Before the third step, simulate the promotion of a replica that has only the first step.
         const string Reads = "local found, steps_done";
         const string Promotion = "if step == 3 and redis.call('SETNX', 'promoted', 1) == 1 then redis.call('ZREMRANGEBYLEX', index, '[g', '+') redis.call('SET', progress, 1) end ";
         await using var server = await RedisServer.StartAsync();

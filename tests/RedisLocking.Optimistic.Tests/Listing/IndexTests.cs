@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>The index in Redis, and those who write without it.</summary>
+/// <summary>Tests the index in Redis, including writers that don't maintain it.</summary>
 [Tier.Redis]
 public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -73,7 +73,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
             if (!request.Contains("store:build:", StringComparison.Ordinal) || ++steps != beforeStep)
                 return;
 
-            // So many that some lie in the part that the scan has passed.
+            // Write enough keys that some fall in the part that was already scanned.
             for (var number = 0; number < 50; number++)
                 await FirstRelease.PutAsync(_redis, $"while{number}", "1");
         });

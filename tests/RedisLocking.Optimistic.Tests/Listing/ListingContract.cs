@@ -4,7 +4,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>Entries that are found by a prefix or by their group.</summary>
+/// <summary>Tests listing entries by prefix or by group.</summary>
 public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {

@@ -2,12 +2,13 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic.Tests.Sequences;
 
-/// <summary>A process that takes numbers, from several tasks at once, and writes every range that it got: <c>FIRST LAST</c>.</summary>
+/// <summary>A process that allocates sequence numbers from concurrent tasks and prints each range as <c>FIRST LAST</c>.</summary>
 internal static class NumberTaker
 {
     private const int Tasks = 8;
 
-    /// <param name="options">The server, how many numbers, and the size of the blocks; 0: none.</param>
+    /// <summary>Allocates and prints the numbers.</summary>
+    /// <param name="options">The connection string, the count, and the block size (0 to disable blocks).</param>
     public static async Task<int> RunAsync(string[] options)
     {
         var (count, block) = (int.Parse(options[1], CultureInfo.InvariantCulture), int.Parse(options[2], CultureInfo.InvariantCulture));

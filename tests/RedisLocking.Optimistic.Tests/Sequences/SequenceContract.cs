@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Sequences;
 
-/// <summary>Numbers that are each given once.</summary>
+/// <summary>Tests sequences, which issue each number once.</summary>
 public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -166,7 +166,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await sequence.NextAsync()).First.ShouldBe(1);
     }
 
-    // Its next number does not tell how many rounds were taken since.
+    // The next number of a cycling sequence doesn't indicate how many cycles have passed.
     [Fact]
     public async Task Numbers_of_a_cycling_sequence_do_not_come_back()
     {

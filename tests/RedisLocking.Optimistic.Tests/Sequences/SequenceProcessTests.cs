@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Sequences;
 
-/// <summary>Numbers that processes take at the same time, some of them in blocks.</summary>
+/// <summary>Tests concurrent allocation of sequence numbers by multiple processes, some of which use blocks.</summary>
 [Tier.System]
 public sealed class SequenceProcessTests
 {
@@ -36,7 +36,11 @@ public sealed class SequenceProcessTests
             var numbers = new List<long>(count);
             while (await process.StandardOutput.ReadLineAsync().WaitAsync(Patience) is { } line)
             {
-                var (first, last) = line.Split(' ') is [var one, var other] ? (long.Parse(one, CultureInfo.InvariantCulture), long.Parse(other, CultureInfo.InvariantCulture)) : throw new InvalidOperationException(line);
+                if (line.Split(' ') is not [var firstText, var lastText])
+                    throw new InvalidOperationException(line);
+
+                var first = long.Parse(firstText, CultureInfo.InvariantCulture);
+                var last = long.Parse(lastText, CultureInfo.InvariantCulture);
                 for (var number = first; number <= last; number++)
                     numbers.Add(number);
             }

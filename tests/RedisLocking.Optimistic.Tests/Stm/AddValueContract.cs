@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>Two add to one value at the same time: 10 + 5 − 3 is 12, however it is done, but not when it is done without versions.</summary>
+/// <summary>Two callers concurrently add 5 and −3 to 10. The result is 12 with every API that checks versions, but not with unconditional writes.</summary>
 public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -38,7 +38,7 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
             }
             catch (VersionConflictException)
             {
-                // Somebody was faster.
+                // Another caller changed the value first. Retry.
             }
         }
     });

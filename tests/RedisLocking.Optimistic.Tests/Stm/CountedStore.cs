@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>A store that counts what it is asked, and answers when it is let.</summary>
+/// <summary>Wraps a store to count requests and failed transactions, and to delay replies.</summary>
 internal sealed class CountedStore(IVersionedStore store) : IVersionedStore
 {
     private int _asked, _refused;
@@ -11,7 +11,7 @@ internal sealed class CountedStore(IVersionedStore store) : IVersionedStore
 
     public int Refused => _refused;
 
-    /// <summary>What an answer waits for.</summary>
+    /// <summary>Gets or sets a task that must complete before a reply is returned.</summary>
     public Task Gate { get; set; } = Task.CompletedTask;
 
     public JsonSerializerOptions SerializerOptions => store.SerializerOptions;

@@ -2,11 +2,11 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>What each level allows and what it does not: in every test somebody else writes between two steps of the first attempt.</summary>
+/// <summary>Tests which anomalies each isolation level allows. Another caller writes between two steps of the first attempt.</summary>
 public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
-    // docs/optimistic.md has this table.
+    // These cases match the table in docs/optimistic.md.
     [Theory]
     [InlineData(StmIsolation.SerializableSnapshot, false)]
     [InlineData(StmIsolation.Serializable, false)]
@@ -82,7 +82,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
         differed.ShouldBe(allowed);
     }
 
-    // Two doctors are on call, and each may leave while the other stays.
+    // Two doctors are on call, and each can leave only if the other stays.
     [Theory]
     [InlineData(StmIsolation.SerializableSnapshot, false)]
     [InlineData(StmIsolation.Serializable, false)]
@@ -142,7 +142,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
             level);
     }
 
-    // In the first attempt alone: what is shown is what one change does.
+    // Interferes only during the first attempt, so that each test shows the effect of a single change.
     private async Task RunAsync(StmIsolation level, Func<Task> interfere, Func<StmTransaction, Func<Task>, Task> body)
     {
         var done = false;

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>A body that comes back to an entry may begin with what this process saw last: whatever it makes of that counts only if it still is so.</summary>
+/// <summary>A transaction body can start with entries that this process has cached. Its result is used only if those entries are still current.</summary>
 public abstract partial class StmContract<TFixture>
     where TFixture : StoreFixture
 {

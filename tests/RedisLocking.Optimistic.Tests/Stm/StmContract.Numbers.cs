@@ -92,7 +92,7 @@ public abstract partial class StmContract<TFixture>
         (await OtherStore.Sequence(Sequence).PeekAsync()).ShouldBe(5);
     }
 
-    // The store then tells the new range in the answer that says what else has changed.
+    // In this case, the store returns the new range in the reply that reports the other changes.
     [Fact]
     public async Task A_body_runs_again_if_the_range_changes_together_with_an_entry_that_only_the_attempt_before_has_read()
     {

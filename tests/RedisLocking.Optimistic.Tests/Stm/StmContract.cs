@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>Bodies that are run until nothing moved under them.</summary>
+/// <summary>Tests transaction bodies, which are retried until they commit without a conflict.</summary>
 public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {

@@ -3,11 +3,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>What a body costs that comes back to entries which this process has seen.</summary>
+/// <summary>Tests the number of requests that a transaction body needs when this process has cached its entries.</summary>
 [Tier.Unit]
 public sealed class StmMemoryTests
 {
-    // Nobody advances the clock during a pause.
+    // Disable the delay between attempts, because nothing advances the fake clock.
     private static readonly StmOptions Unpaused = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
 
     private readonly FakeTimeProvider _time = new();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>The store on a Cluster, with a partition: what a transaction needs there.</summary>
+/// <summary>Provides a store on a cluster. The store uses a partition, which multi-key transactions require there.</summary>
 public sealed class ClusterStoreFixture : StoreFixture
 {
     private static int _tests;

@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>The store inside one process.</summary>
+/// <summary>Provides the in-memory store.</summary>
 public sealed class InMemoryStoreFixture : StoreFixture
 {
     public override Type StoreType => typeof(InMemoryVersionedStore);

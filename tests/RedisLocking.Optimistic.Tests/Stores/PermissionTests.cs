@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>Versioned values with the permissions that docs/redis.md lists for them, and with one less.</summary>
+/// <summary>Tests the store with the permissions that docs/redis.md lists, and with one permission removed.</summary>
 [Tier.Redis]
 public sealed class PermissionTests : IAsyncLifetime
 {
@@ -56,7 +56,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithPatience();
         await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
         await store.PutAsync("address", 1, Lifetime.Of(lease));
-        await Eventually.BecomesTrueAsync(async () => await store.GetAsync<int>("settings") is null, "the entry has ended");
+        await Eventually.BecomesTrueAsync(async () => await store.GetAsync<int>("settings") is null, "the entry has expired");
 
         (await _redis.RefusedAsync("locks:", "store:")).ShouldBeEmpty();
     }

@@ -5,10 +5,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>The store on the servers of <see cref="VendorProfile.Chosen"/>: private ones for each test class, and a key prefix of its own for each test.</summary>
+/// <summary>
+/// Provides a store on the servers of <see cref="VendorProfile.Chosen"/>. Each test class has dedicated servers, and each test has a unique key
+/// prefix.
+/// </summary>
 public sealed class RedisStoreFixture : StoreFixture
 {
-    // A test starts them, because xunit takes a skip in the start of a fixture for a failure.
+    // The first test starts the servers, because xUnit treats a skip during fixture initialization as a failure.
     private readonly Servers _servers = new();
     private int _tests;
 
@@ -33,10 +36,10 @@ public sealed class RedisStoreFixture : StoreFixture
     }
 }
 
-/// <summary>The store in Redis, whichever topology it has.</summary>
+/// <summary>Wraps a Redis store on any topology.</summary>
 internal sealed class TestedRedisStore(string connectionString, string test, string? partition) : TestedStore
 {
-    // On a busy machine a process that has just started may need many times the usual deadline for its first call.
+    // On a busy machine, the first call of a new process can take much longer than the default deadline.
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
 
     private readonly RedisVersionedStore _store = Make(connectionString, test, partition);
@@ -61,7 +64,7 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
         await redis.GetDatabase().ScriptEvaluateAsync(StoreScripts.Skip, [key], [(long)time.TotalMicroseconds]);
     }
 
-    // Without waiting for leases that a test has left held.
+    // Disposes the stores and the provider without waiting for leases that a test still holds.
     public override async ValueTask DisposeAsync()
     {
         await _store.DisposeAsync();

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>A Cluster that all classes share, started for the first that asks.</summary>
+/// <summary>Provides a cluster that all test classes share. It starts on first use.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     private static readonly Lazy<Task<RedisCluster>> Cluster = new(RedisCluster.StartAsync);

@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>What every suite has: a store for each test, and a second one over the same entries.</summary>
+/// <summary>The base class for contract suites. Each test has a store, and a second store that shares the same entries.</summary>
 public abstract class StoreContract(StoreFixture fixture) : IAsyncLifetime
 {
     protected TestedStore Tested { get; } = fixture.Create();

@@ -1,12 +1,14 @@
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>What a contract suite needs to know about a store. <see cref="EveryStoreRunsEveryContract"/> names the suites that a store lacks.</summary>
+/// <summary>
+/// Adapts a store implementation to the contract suites. <see cref="EveryStoreRunsEveryContract"/> reports the suites that a store is missing.
+/// </summary>
 public abstract class StoreFixture : IAsyncLifetime
 {
-    /// <summary>The store's class.</summary>
+    /// <summary>Gets the type of the store.</summary>
     public abstract Type StoreType { get; }
 
-    /// <summary>Starts what all tests of a class share.</summary>
+    /// <summary>Starts the resources that all tests of a class share.</summary>
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public virtual ValueTask DisposeAsync()
@@ -15,11 +17,11 @@ public abstract class StoreFixture : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>A store for one test, whose entries no other test sees.</summary>
+    /// <summary>Creates a store whose entries are isolated from other tests.</summary>
     public abstract TestedStore Create();
 }
 
-/// <summary>One test's store, a second one over the same entries as another process would have it, and the locks beside them.</summary>
+/// <summary>Contains the store for one test, a second store that simulates another process, and the associated lock provider.</summary>
 public abstract class TestedStore : IAsyncDisposable
 {
     public abstract IVersionedStore Store { get; }
@@ -28,13 +30,13 @@ public abstract class TestedStore : IAsyncDisposable
 
     public abstract ILockProvider Locks { get; }
 
-    /// <summary>Takes the locks away.</summary>
+    /// <summary>Gets the administration API, which tests use to force-release locks.</summary>
     public abstract ILockAdministration Administration { get; }
 
-    /// <summary>A name whose lock is where the entries are.</summary>
+    /// <summary>Gets the name of a lock that is in the same hash slot as the entries.</summary>
     public virtual LockName LockName => "guard";
 
-    /// <summary>Makes the next revision so much later. The store must have a history.</summary>
+    /// <summary>Advances the next revision by the specified time. History must be enabled.</summary>
     public abstract Task SkipRevisionsAsync(TimeSpan time);
 
     public abstract ValueTask DisposeAsync();

@@ -2,7 +2,7 @@ namespace RedisLocking.Optimistic.Tests.Transactions;
 
 public abstract partial class TransactionContract<TFixture>
 {
-    // In a Cluster a sequence and the entries are in one slot if its name is their tag.
+    // In a cluster, a sequence is in the same slot as the entries whose hash tag is its name.
     private string Invoice => Tested.LockName.Value;
 
     [Fact]

@@ -2,7 +2,7 @@ using RedisLocking.Optimistic.Tests.Values;
 
 namespace RedisLocking.Optimistic.Tests.Transactions;
 
-/// <summary>Values that carry the version of their entry.</summary>
+/// <summary>Tests values that have a version property.</summary>
 public abstract partial class TransactionContract<TFixture>
 {
     [Fact]

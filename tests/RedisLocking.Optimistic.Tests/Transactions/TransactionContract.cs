@@ -2,7 +2,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Transactions;
 
-/// <summary>Conditions, two parts of which one is executed, and what comes of each operation.</summary>
+/// <summary>Tests conditional transactions: their conditions, their two branches, and the result of each operation.</summary>
 public abstract partial class TransactionContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Optimistic.Tests.Values;
 
-/// <summary>A type that carries its version, and can be written to.</summary>
+/// <summary>A mutable type with a version property.</summary>
 internal sealed class Account
 {
     public int Balance { get; set; }
@@ -11,7 +11,7 @@ internal sealed class Account
     public long Version { get; set; }
 }
 
-/// <summary>One that cannot.</summary>
+/// <summary>An immutable type with a version property.</summary>
 internal sealed record Page(string Text, [property: Version] long Version);
 
 internal sealed class TwoVersions

@@ -3,7 +3,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Values;
 
-/// <summary>Single values: read, and written if they still are what they were.</summary>
+/// <summary>Tests reads and conditional writes of individual values.</summary>
 public abstract partial class VersionedValueContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
@@ -71,7 +71,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
         (await Store.GetAsync<int>("a")).ShouldBeNull();
     }
 
-    // With versions that begin at 1 the second life's third version would be taken for the first's.
+    // If versions restarted at 1, a version of the recreated entry could be mistaken for the same version of the deleted entry.
     [Fact]
     public async Task A_key_that_was_deleted_and_created_again_never_has_an_earlier_version()
     {
