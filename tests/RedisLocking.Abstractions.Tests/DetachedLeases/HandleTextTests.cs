@@ -10,7 +10,7 @@ public sealed class HandleTextTests
 {
     private const int ChecksumBytes = 4;
 
-    // The secret is fixed, because one test reads its first byte as a kind, and a random byte may be a valid one.
+    // Use a fixed secret. One test reads its first byte as the lock type, and a random byte could be a valid type.
     private static readonly DetachedGrant Grant = new(new LockName("document:42"), "", "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), "0123456789abcdef"u8.ToArray());
 
     [Theory]
@@ -78,14 +78,14 @@ public sealed class HandleTextTests
     {
         var text = HandleText.Write([Grant]).Value;
 
-        for (var index = 0; index < text.Length - 1; index++) // The last one may have bits that mean nothing.
+        for (var index = 0; index < text.Length - 1; index++) // The last character can contain unused bits.
             ShouldBeRefused(text[..index] + (text[index] == 'A' ? 'B' : 'A') + text[(index + 1)..]);
     }
 
     [Theory]
-    [InlineData(0, 3)] // another version
-    [InlineData(1, 200)] // a kind that is longer than the handle
-    [InlineData(1, 1)] // a kind that is none
+    [InlineData(0, 3)] // Unsupported format version.
+    [InlineData(1, 200)] // The lock type is longer than the handle.
+    [InlineData(1, 1)] // Invalid lock type.
     public void Read_MadeUpWithTheRightChecksum_IsRefused(int index, byte value)
     {
         var bytes = Base64Url.DecodeFromChars(HandleText.Write([Grant]).Value)[..^ChecksumBytes];

@@ -102,7 +102,7 @@ public sealed class LockLeaseAccessorTests
         }
     }
 
-    // Two adapters may each have made their own: the flow is one.
+    // Two adapters might each create an accessor, but they share the same async flow.
     [Fact]
     public void Lease_ThroughAnotherInstance_IsTheSame()
     {

@@ -4,7 +4,7 @@ using NSubstitute.ExceptionExtensions;
 
 namespace RedisLocking.Abstractions.Tests.Locks;
 
-/// <summary>The short forms over doubles: what they ask of a lock and a lease, and what they make of every answer.</summary>
+/// <summary>Uses mocks to test the convenience methods: which calls they make on a lock and its lease, and how they handle each result.</summary>
 [SuppressMessage("Reliability", "CA2012", Justification = "A call to a double that sets up or asserts another call has no value task to await.")]
 [Tier.Unit]
 public sealed class RunAsyncTests : IDisposable

@@ -15,7 +15,8 @@ public sealed class JointLeaseTests : IDisposable
 
     public JointLeaseTests()
     {
-        (_a, _b) = (Lease("a", _lostA.Token), Lease("b", _lostB.Token));
+        _a = Lease("a", _lostA.Token);
+        _b = Lease("b", _lostB.Token);
         _joint = new JointLease([_a, _b]);
     }
 
