@@ -1,6 +1,6 @@
 using RedisLocking.FaultTests.Campaigns;
 
-// The tests; or, as tests/run.sh faults starts it, a long campaign over all topologies: campaign --minutes N --seed S.
+// Runs the tests. With "campaign --minutes N --seed S", which tests/run.sh faults passes, runs a long campaign on all topologies.
 return args is ["campaign", .. var options]
     ? await LongCampaign.RunAsync(options)
     : await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(args);

@@ -5,7 +5,7 @@ namespace RedisLocking.Vendors.Tests;
 
 public abstract partial class FeatureChecks
 {
-    // One name for each primary of a Cluster of three.
+    // One lock name for each primary of a three-primary cluster.
     private static readonly LockName[] OnEveryPrimary = ["b", "c", "a"];
 
     [Fact]
@@ -22,7 +22,7 @@ public abstract partial class FeatureChecks
         foreach (var name in OnEveryPrimary)
             await (await locks.Mutex(name).AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
-        // A client that connects waits for all nodes of a Cluster, so both clients of this provider connect before a replica stops.
+        // A connecting client waits for all cluster nodes, so connect both clients of this provider before pausing a replica.
         var hasty = OpenLocks(options => options.ReplicaAcks = 1);
         await UntilGrantedAsync(hasty, "0 of 1 replicas");
         var replica = _vendor.Replicas[^1];

@@ -9,7 +9,7 @@ public abstract partial class FeatureChecks
     {
         var (locks, others) = (OpenLocks(), OpenLocks());
 
-        // Calls at the same time share a script call where the server allows it.
+        // Concurrent calls share a script call if the server allows it.
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async number =>
         {
             var first = await locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero);

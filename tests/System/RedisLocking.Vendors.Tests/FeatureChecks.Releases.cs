@@ -10,9 +10,10 @@ public abstract partial class FeatureChecks
         const int Releases = 10;
         var (locks, others) = (OpenLocks(), OpenLocks());
         var hasCommand = (await FirstPrimary.CliAsync("COMMAND", "INFO", "DELEX", "DELIFEQ")).Items.Any(described => described.Items.Count > 0);
-        var (before, released) = (await CountNativeDeletesAsync(), 0);
+        var before = await CountNativeDeletesAsync();
+        var released = 0;
 
-        // A hold that a stall makes long is released by the script.
+        // Retry until enough releases are native, because a lease that a stall prolongs is released by the script.
         await Eventually.BecomesTrueAsync(
             async () =>
             {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Vendors.Tests;
 
-// A Cluster needs one hash slot for some calls. These checks always use one there, so all profiles can share them.
+// A cluster requires one hash slot for some calls. These checks always use one slot for such calls, so they run on all profiles.
 public abstract partial class FeatureChecks
 {
     [Fact]
@@ -72,7 +72,7 @@ public abstract partial class FeatureChecks
 
         await store.PutAsync("{node}:short", 1, Lifetime.Of(TimeSpan.FromMilliseconds(200)));
 
-        await Eventually.BecomesTrueAsync(async () => await store.GetAsync<int>("{node}:short") is null, "the short lifetime has ended");
+        await Eventually.BecomesTrueAsync(async () => await store.GetAsync<int>("{node}:short") is null, "the short lifetime has expired");
         (await store.GetAllAsync<int>(["{node}:long", "{node}:lease", "{node}:session"])).ShouldAllBe(entry => entry != null);
 
         await lease.ReleaseAsync();

@@ -4,10 +4,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Vendors.Tests;
 
-/// <summary>A short check of each feature under the rules of one profile. The product is told nothing about the server but its address.</summary>
+/// <summary>Runs a short check of each feature under the rules of one profile. The product is configured with only the server's address.</summary>
 public abstract partial class FeatureChecks(VendorServers servers, VendorProfile profile) : IClassFixture<VendorServers>, IAsyncLifetime
 {
-    // On a busy machine the first connection may take many times the default deadline.
+    // On a busy machine, the first connection can take much longer than the default deadline.
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
@@ -29,7 +29,7 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>A provider as another process would have it.</summary>
+    /// <summary>Opens a provider that simulates a separate process.</summary>
     private protected RedisLockProvider OpenLocks(Action<RedisLockOptions>? configure = null)
     {
         var options = new RedisLockOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = _prefix, OperationDeadline = Generous };
@@ -40,10 +40,12 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     private protected RedisVersionedStore OpenStore(string? partition = null) =>
         Keep(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = $"{_prefix}-store", Partition = partition, OperationDeadline = Generous }));
 
-    /// <summary>A store for the entries of one group. It has a partition only if the server needs one.</summary>
+    /// <summary>Opens a store for the entries of one group. It uses a partition only if the server requires one.</summary>
     private RedisVersionedStore OpenStoreFor(string group) => OpenStore(profile == VendorProfile.EqualTags ? group : null);
 
-    /// <summary>A client of the application's own. With RESP2, the least client would take a Valkey Cluster for one server.</summary>
+    /// <summary>
+    /// Opens an application-managed client. With RESP2, the minimum supported client version would mistake a Valkey cluster for a single server.
+    /// </summary>
     private async Task<ConnectionMultiplexer> OpenClientAsync()
     {
         var protocol = profile.Topology == VendorTopology.OneServer ? "resp2" : "resp3";
@@ -57,13 +59,13 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
         return opened;
     }
 
-    /// <summary>Starts a wait for a taken lock, and returns it when it is in the queue in Redis.</summary>
+    /// <summary>Starts waiting for a held lock, and returns the pending acquisition after it's queued in Redis.</summary>
     private static async Task<Task<ILockLease>> QueueAsync(RedisLockProvider locks, IDistributedLock taken)
     {
         var wait = OutsideOfTheFlow.RunAsync(() => taken.AcquireAsync(Long).AsTask());
         await Eventually.BecomesTrueAsync(async () => wait.IsCompleted || await locks.Administration.FindAsync(taken.Name) is { Waiters: 1 }, "the waiter is in the queue");
         if (wait.IsCompleted)
-            Assert.Fail($"The lock '{(await wait).Name}' was granted although it is taken.");
+            Assert.Fail($"The lock '{(await wait).Name}' was granted although it is held.");
         return wait;
     }
 }

@@ -10,7 +10,7 @@ public abstract class ChecksWithoutSlots(VendorServers servers, VendorProfile pr
 
 public abstract class ChecksWithSlots(VendorServers servers, VendorProfile profile) : FeatureChecks(servers, profile)
 {
-    // It makes calls for each of the 16,384 slots, and costs more than all other checks together.
+    // This test makes calls for each of the 16,384 slots, and takes longer than all other checks combined.
     [Fact]
     [Tier.Campaign]
     public Task With_RestartHoldOff_a_new_server_grants_at_once_and_a_promoted_one_does_not() => CheckInitializationAndPromotionAsync();

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Vendors.Tests;
 
-/// <summary>A quorum of three databases of one service, for each profile that looks like one server. It refuses sharded ones.</summary>
+/// <summary>Tests a quorum of three databases for each single-endpoint profile. The quorum provider rejects sharded databases.</summary>
 public sealed class QuorumChecks
 {
     public static TheoryData<string> Profiles => [.. VendorProfile.All.Where(profile => profile.Topology == VendorTopology.OneServer).Select(profile => profile.Name)];

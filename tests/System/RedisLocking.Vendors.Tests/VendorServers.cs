@@ -3,8 +3,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Vendors.Tests;
 
 /// <summary>
-/// The servers that all checks of one profile share. These checks run one after the other, so a check may restart them. The few that need
-/// replicas have servers of their own, because every client connects to every node of a Cluster.
+/// Provides the servers that all checks of one profile share. The checks run sequentially, so a check can restart the servers. The few checks that
+/// need replicas use separate servers, because every client connects to every cluster node.
 /// </summary>
 public sealed class VendorServers : IAsyncDisposable
 {

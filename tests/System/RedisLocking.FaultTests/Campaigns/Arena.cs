@@ -5,10 +5,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>What a campaign's faults befall: the servers and the workers.</summary>
+/// <summary>Contains the servers and workers that a campaign injects faults into.</summary>
 internal sealed class Arena : IAsyncDisposable
 {
-    /// <summary>All names that workers choose from.</summary>
+    /// <summary>The lock names that workers choose from.</summary>
     public static readonly string[] LockNames = ["m0", "m1", "m2", "catalog", "slots"];
 
     private readonly CampaignPlan _plan;
@@ -19,16 +19,18 @@ internal sealed class Arena : IAsyncDisposable
 
     private Arena(CampaignPlan plan, CampaignServers servers, RedisServer register)
     {
-        (_plan, Servers, _register) = (plan, servers, register);
+        _plan = plan;
+        Servers = servers;
+        _register = register;
         _workers = new CampaignWorker[plan.Workers];
     }
 
     public CampaignServers Servers { get; }
 
-    /// <summary>The <c>RestartHoldOff</c> of the workers, where they set one.</summary>
+    /// <summary>Gets the <c>RestartHoldOff</c> value for workers that set one.</summary>
     public TimeSpan HoldOff => _plan.Ttl;
 
-    /// <summary>Those that run.</summary>
+    /// <summary>Gets the current workers.</summary>
     public IReadOnlyList<CampaignWorker> Workers => _workers;
 
     public static async Task<Arena> StartAsync(CampaignPlan plan)
@@ -48,7 +50,7 @@ internal sealed class Arena : IAsyncDisposable
         }
     }
 
-    /// <summary>Kills a worker and starts another one in its place.</summary>
+    /// <summary>Kills a worker and starts a replacement.</summary>
     public async Task<string> ReplaceAsync(int place)
     {
         var killed = _workers[place];
@@ -58,7 +60,7 @@ internal sealed class Arena : IAsyncDisposable
         return killed.Name;
     }
 
-    /// <summary>Starts a worker for each one that has crashed, so that the campaign can go on.</summary>
+    /// <summary>Replaces each crashed worker, so that the campaign can continue.</summary>
     public async Task ReplaceCrashedAsync()
     {
         for (var place = 0; place < _workers.Length; place++)
@@ -68,10 +70,10 @@ internal sealed class Arena : IAsyncDisposable
         }
     }
 
-    /// <summary>The grants so far, also those of workers that have ended.</summary>
+    /// <summary>Returns the number of acquisitions so far, including those by workers that have exited.</summary>
     public int CountGrants() => _ended.Union(_workers).Sum(worker => worker.CountGrants());
 
-    /// <summary>Has all workers end what they began, and returns all that was ever said.</summary>
+    /// <summary>Stops all workers after their pending work completes, and returns all recorded events.</summary>
     public async Task<IReadOnlyList<HistoryEvent>> DrainAsync()
     {
         await Task.WhenAll(_workers.Select(worker => worker.StopAsync()));

@@ -6,15 +6,15 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.FaultTests.Campaigns;
 
 /// <summary>
-/// Processes take locks for a while, over servers to which one fault after the other happens; then all is healed, all end what they
-/// began, and what they saw is judged.
+/// Runs worker processes that acquire locks while faults are injected one after another. Afterward, the workers finish their pending work and the
+/// recorded history is checked.
 /// </summary>
 internal sealed class Campaign
 {
-    // What a killed worker left in a queue goes with the queue: half a minute after the last ask.
+    // The queue entries of a killed worker expire with the queue, 30 seconds after the last poll.
     private static readonly TimeSpan UntilNothingIsLeft = TimeSpan.FromSeconds(60);
 
-    // What a hand-off is granted for, and so how long the first one may count on it that has a shorter TTL.
+    // The handoff window. A new holder can rely on the lock for this long even if its TTL is shorter.
     private static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
 
     private const int MostAttempts = 20;
@@ -86,7 +86,7 @@ internal sealed class Campaign
             _windows.Add(new Window(began, ended + (_plan.Ttl > Claim ? _plan.Ttl : Claim), why));
     }
 
-    // The primary may give way between the look for it and the command: then it is played at the next one, from its beginning.
+    // Injects a fault. If the primary is demoted between the lookup and the command, the fault is restarted on the new primary.
     private async Task<string> PlayAsync(CampaignFault fault, int seed)
     {
         for (var attempt = 1; ; attempt++)
@@ -109,7 +109,7 @@ internal sealed class Campaign
             var left = new List<string>();
             foreach (var key in (await _arena.Servers.KeysAsync()).Where(IsLeft))
             {
-                // The lease of a session that is over stays until the next caller takes the lock. A session that is not over has a key itself.
+                // The lease of a closed or expired session remains until the next caller acquires the lock. A live session is detected by its own key.
                 if (!await SessionLeases.HoldsAsync(await _arena.Servers.PrimaryOfAsync(key), key))
                     left.Add(key);
             }
@@ -126,5 +126,5 @@ internal sealed class Campaign
         && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) // Checked after its fault.
         && !key.EndsWith("}:trace", StringComparison.Ordinal) // The trace of a holder that could not remove it expires after 10 minutes.
         && key != RedisBehindOneName.ReplicatedKey
-        && key != "__Booksleeve_TieBreak"; // The client chooses among several primaries by this key.
+        && key != "__Booksleeve_TieBreak"; // The client chooses among multiple primaries by this key.
 }

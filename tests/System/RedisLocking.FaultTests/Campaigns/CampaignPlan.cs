@@ -3,44 +3,50 @@ using RedisLocking.FaultTests.Campaigns.Servers;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>What is run, for how long, and by which seed.</summary>
+/// <summary>Specifies the topology, faults, duration, and seed of a campaign.</summary>
 internal sealed record CampaignPlan
 {
     public required string Topology { get; init; }
 
-    /// <summary>Starts the servers.</summary>
+    /// <summary>Gets the function that starts the servers.</summary>
     public required Func<Task<CampaignServers>> Servers { get; init; }
 
-    /// <summary>The same seed chooses the same faults in the same order, of the same length.</summary>
+    /// <summary>Gets the seed, which determines the faults, their order, and their durations.</summary>
     public required int Seed { get; init; }
 
     public required TimeSpan Length { get; init; }
 
-    /// <summary>On a slow machine, the faults go on after <see cref="Length"/> until there are so many grants. Default: 0.</summary>
+    /// <summary>Gets the minimum number of acquisitions. On a slow machine, the campaign continues after <see cref="Length"/> until it's reached.</summary>
     public int LeastGrants { get; init; }
 
-    /// <summary>Instead of those of the topology. Default: null, those.</summary>
+    /// <summary>Gets the faults to inject, or null to use the default faults of the topology.</summary>
     public IReadOnlyList<CampaignFault>? Faults { get; init; }
 
-    /// <summary>Chooses among the faults. If it leaves none, the campaign ends at once. Default: all.</summary>
+    /// <summary>Gets a filter for the faults. If no fault matches, the random phase is skipped. By default, all faults match.</summary>
     public Func<CampaignFault, bool> Plays { get; init; } = _ => true;
 
-    /// <summary>A fault that is played first, whatever the seed has chosen. It counts towards <see cref="Length"/>. Default: null, none.</summary>
+    /// <summary>Gets an optional fault that is injected first, regardless of the seed. Its duration counts toward <see cref="Length"/>.</summary>
     public CampaignFault? First { get; init; }
 
-    /// <summary>A fault that is played after <see cref="Length"/>, whatever the seed has chosen. Default: null, none.</summary>
+    /// <summary>Gets an optional fault that is injected after <see cref="Length"/>, regardless of the seed.</summary>
     public CampaignFault? Last { get; init; }
 
-    /// <summary>Processes. Default: 4.</summary>
+    /// <summary>Gets the number of worker processes. The default is 4.</summary>
     public int Workers { get; init; } = 4;
 
-    /// <summary>The longest TTL of the flows, that of sessions, and the hold-off: short, so that many end in the time there is. Default: 1.5 s.</summary>
+    /// <summary>
+    /// Gets the maximum lease TTL, which is also the session TTL and the hold-off. It's short so that many leases expire during a campaign. The
+    /// default is 1.5 seconds.
+    /// </summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>Of a worker; one in twenty is from a third of this to all of it, the others some milliseconds. Default: 2.25 s.</summary>
+    /// <summary>
+    /// Gets the maximum hold time. One lease in 20 is held for a third of this time or more, and the rest for a few milliseconds. The default is 2.25
+    /// seconds.
+    /// </summary>
     public TimeSpan LongestHold { get; init; } = TimeSpan.FromSeconds(2.25);
 
-    /// <summary>From the end of a fault to the next one: from this to three times as much. Default: 0.7 s.</summary>
+    /// <summary>Gets the minimum pause between faults. The maximum is three times as long. The default is 0.7 seconds.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(0.7);
 
     public override string ToString() => $"{Topology}, seed {Seed}, {Length.TotalSeconds:0} s";

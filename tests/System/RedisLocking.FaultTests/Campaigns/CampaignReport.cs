@@ -4,21 +4,21 @@ using RedisLocking.FaultTests.Timelines;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>What a campaign showed.</summary>
+/// <summary>Represents the results of a campaign.</summary>
 internal sealed record CampaignReport(
     CampaignPlan Plan, Verdict Verdict, IReadOnlyList<HistoryEvent> Events, IReadOnlyList<Figures> Processes, ServerFigures Servers, IReadOnlyList<string> ChannelsAtEnd)
 {
     private const int MostShown = 3;
 
-    /// <summary>Whether nothing was as it must never be.</summary>
+    /// <summary>Gets a value indicating whether there were no violations and no leftover subscriptions.</summary>
     public bool IsClean => Verdict.IsClean && ChannelsAtEnd.Count == 0;
 
-    /// <summary>A line of counts for each, the first violations of each check, and where their pictures are.</summary>
+    /// <summary>Returns the summary counts, the first violations of each check, and the paths of their timeline images.</summary>
     public override string ToString()
     {
         List<string> lines = [$"{Plan}: {Verdict.Violations.Count} violations; {Verdict.Counts}", $"  {Servers}; {OfProcesses()}"];
         if (ChannelsAtEnd.Count > 0)
-            lines.Add($"  somebody still listens to {string.Join(", ", ChannelsAtEnd)}");
+            lines.Add($"  subscribers remain on {string.Join(", ", ChannelsAtEnd)}");
         var byCheck = Verdict.Violations.OrderBy(one => one.Excerpt.Count).ToLookup(one => one.Check);
         lines.AddRange(byCheck.Select(check => $"  {check.Count()} violations of \"{check.Key}\""));
         foreach (var (number, violation) in byCheck.SelectMany(check => check.Take(MostShown)).Index())
@@ -35,7 +35,7 @@ internal sealed record CampaignReport(
         return file;
     }
 
-    // What a process has settled to: after its first quarter, for the first to compile and to connect.
+    // Summarizes steady-state resource usage. The first quarter of each process's samples is skipped, because it includes JIT compilation and connecting.
     private string OfProcesses()
     {
         var settled = Processes.GroupBy(one => one.Process).SelectMany(process => process.OrderBy(one => one.At).Skip(process.Count() / 4)).ToList();

@@ -2,7 +2,7 @@ using RedisLocking.FaultTests.Histories;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>The counts of several campaigns, a row each.</summary>
+/// <summary>Formats the counts of multiple campaigns as a table with one row per campaign.</summary>
 internal static class CampaignTable
 {
     private static readonly (string Head, Func<CampaignReport, int> Count)[] Columns =

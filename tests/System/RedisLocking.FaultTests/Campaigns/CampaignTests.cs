@@ -3,10 +3,10 @@ using RedisLocking.FaultTests.Campaigns.Servers;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>Real processes over each topology, with faults that a seed chose: no violation, and only the documented double holds.</summary>
+/// <summary>Runs real processes on each topology with seeded faults. Two holders can overlap only in the documented cases.</summary>
 public sealed class CampaignTests(ITestOutputHelper output)
 {
-    // Another one for each topology, so that together they meet nearly all faults in the time there is.
+    // Each topology uses a different seed, so that together they cover nearly all faults in the available time.
     private const int FirstSeed = 21;
 
     // These faults take several seconds, so each topology gets one of them.
@@ -22,7 +22,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
         ["no right to a channel"] = new LatePacketsAfterCut(),
     };
 
-    // These faults load the provider, so each is played on one topology. They take the place of faults that the seed would choose.
+    // These faults put the provider under load, so each runs on only one topology. They replace faults that the seed would select.
     private static readonly Dictionary<string, CampaignFault> FirstFaults = new()
     {
         ["memory only"] = new BacklogAndFlush(),

@@ -2,7 +2,7 @@ using RedisLocking.FaultTests.Campaigns.Servers;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>The ways to run Redis that a campaign goes over.</summary>
+/// <summary>Lists the Redis topologies that campaigns run on.</summary>
 internal static class CampaignTopologies
 {
     public static IReadOnlyDictionary<string, Func<Task<CampaignServers>>> All { get; } = new Dictionary<string, Func<Task<CampaignServers>>>

@@ -2,7 +2,7 @@ using RedisLocking.FaultTests.Campaigns.Faults;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>Faults like cards: each comes once before any comes again.</summary>
+/// <summary>Returns faults in shuffled order, so that each occurs once before any is repeated.</summary>
 internal sealed class Deck(IReadOnlyList<CampaignFault> faults, Random random)
 {
     private readonly Queue<CampaignFault> _left = [];

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>A campaign over one topology after the other, each with its share of the time; then the table of all of them.</summary>
+/// <summary>Runs a campaign on each topology for an equal share of the time, and then prints a summary table.</summary>
 internal static class LongCampaign
 {
-    /// <summary>Runs what the command line says, and returns the process' exit code: 0 if there was no violation.</summary>
+    /// <summary>Runs the campaigns that the command line specifies. Returns the exit code, which is 0 if there were no violations.</summary>
     public static async Task<int> RunAsync(string[] options)
     {
         if (Parse(options) is not var (minutes, seed, only, words) || CampaignTopologies.All.Keys.Where(name => only is null || name == only).ToList() is not { Count: > 0 } topologies)

@@ -3,12 +3,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>What stood in Redis and who was connected, between faults.</summary>
+/// <summary>Samples the number of keys, clients, and channels in Redis between faults.</summary>
 internal sealed class ServerFigures(CampaignServers servers)
 {
     private readonly List<(int Keys, int Clients, int Channels)> _taken = [];
 
-    /// <summary>The highest count of <c>DELEX</c> and <c>DELIFEQ</c> on a server. A restart resets a server's count.</summary>
+    /// <summary>Gets the highest number of <c>DELEX</c> and <c>DELIFEQ</c> calls seen on one server. A restart resets a server's count.</summary>
     public long NativeDeletes { get; private set; }
 
     public async Task TakeAsync()

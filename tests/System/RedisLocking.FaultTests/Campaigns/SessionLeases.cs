@@ -2,10 +2,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns;
 
-/// <summary>Recognizes a lock that a session holds on a server without slots. Its value ends with the id of the session.</summary>
+/// <summary>Detects a lock that a session holds on a server without hash slots. The lock's value ends with the session ID.</summary>
 internal static class SessionLeases
 {
-    // MGET returns nothing for a key of another type.
+    // MGET returns nil, instead of an error, for a key of another type.
     private const string IsHeld = "string.find(redis.call('MGET', KEYS[1])[1] or '', '@%x+%+?$')";
 
     public static async Task<bool> HoldsAsync(RedisServer server, string key) =>

@@ -4,16 +4,16 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.FaultTests.Elections;
 
-/// <summary>One of the candidates: a process behind a network of its own. After it was killed another one takes its place.</summary>
+/// <summary>Runs one candidate in a process behind a dedicated proxy. The process can be restarted after it's killed.</summary>
 internal sealed class CandidateProcess(RedisServer server, string value, string list, TimeSpan ttl) : IAsyncDisposable
 {
     private readonly TcpProxy _network = TcpProxy.Start(server.Port);
     private WorkerProcess? _process;
 
-    /// <summary>The tokens with which it said that it leads, known once its process has ended.</summary>
+    /// <summary>Gets the fencing tokens of the terms that the candidate reported. The list is updated when the process exits.</summary>
     public List<FencingToken> Led { get; } = [];
 
-    /// <summary>What it did not expect, known then, too.</summary>
+    /// <summary>Gets the unexpected failures that the candidate reported. The list is updated when the process exits.</summary>
     public List<string> Failures { get; } = [];
 
     public async Task StartAsync()
@@ -22,7 +22,7 @@ internal sealed class CandidateProcess(RedisServer server, string value, string 
         await _process.SendAsync(string.Create(CultureInfo.InvariantCulture, $"elect billing {value} {list} {ttl.TotalMilliseconds}"));
     }
 
-    /// <summary>Ends it as a crash would.</summary>
+    /// <summary>Kills the process to simulate a crash.</summary>
     public async Task KillAsync()
     {
         await _process!.KillAsync();

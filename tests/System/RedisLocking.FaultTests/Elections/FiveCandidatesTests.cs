@@ -5,8 +5,9 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.FaultTests.Elections;
 
 /// <summary>
-/// Five processes campaign, and whoever leads is killed, stopped, cut off, or resigns, at random: 20 times, or as often as <c>ELECTION_ROUNDS</c> says. Leaders are told apart by their tokens, one that leads no more
-/// writes nothing, and observers are told what happened, in its order, to the last state.
+/// Five processes campaign while the leader is randomly killed, paused, disconnected, or made to resign, for 20 rounds or <c>ELECTION_ROUNDS</c>.
+/// Each leader must have a unique fencing token, a previous leader must not be able to write, and observers must receive the changes in order,
+/// including the final state.
 /// </summary>
 public sealed class FiveCandidatesTests(ITestOutputHelper output)
 {
@@ -44,22 +45,22 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
 
             try
             {
-                // By Redis's clock, which is this machine's: how late we look is not what is measured.
+                // Use the Redis timestamp, which comes from this machine's clock, so that the polling delay isn't measured.
                 var successor = await SuccessorAsync(locks, leader.FencingToken);
                 succession[fate].Add((successor.Since - began).TotalMilliseconds);
             }
             catch (TimeoutException)
             {
                 await Task.WhenAll(candidates.Where(other => fate != "killed" || other != candidate).Select(other => other.KillAsync()));
-                Assert.Fail($"Round {round}: nobody led after leader {leader} was {fate}. {await StateAsync(server)} {string.Join(' ', candidates.SelectMany(other => other.Failures))}");
+                Assert.Fail($"Round {round}: no leader was elected after leader {leader} was {fate}. {await StateAsync(server)} {string.Join(' ', candidates.SelectMany(other => other.Failures))}");
             }
 
             await RecoverAsync(candidate, fate);
         }
 
         foreach (var (fate, times) in succession)
-            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{fate,-9} {times.Count,4} times; the next one led after {(times.Count == 0 ? 0 : times.Order().ElementAt(times.Count / 2)):0} ms (median), {times.DefaultIfEmpty().Max():0} ms (most)"));
-        await Eventually.BecomesTrueAsync(async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.Last == last && flakyObserver.Last == last, "both observers were told who leads at last");
+            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{fate,-9} {times.Count,4} times; the next one led after {(times.Count == 0 ? 0 : times.Order().ElementAt(times.Count / 2)):0} ms (median), {times.DefaultIfEmpty().Max():0} ms (max)"));
+        await Eventually.BecomesTrueAsync(async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.Last == last && flakyObserver.Last == last, "both observers received the final leader");
         foreach (var candidate in candidates)
             await candidate.DisposeAsync();
 
@@ -67,12 +68,12 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         var led = candidates.SelectMany(candidate => candidate.Led).Order().ToList();
         led.ShouldBe(led.Distinct());
 
-        // A process that is killed as soon as it leads, as all of them are at last, has not said so.
+        // A process that is killed right after it's elected, as the final leader can be, might not have reported its token.
         var unsaid = succession["killed"].Count + 1;
         led.Count.ShouldBeGreaterThan(Rounds - unsaid);
         var written = (await server.CliAsync("LRANGE", List, "0", "-1")).Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
         written.ShouldBe(written.Order());
-        output.WriteLine($"{led.Count} leaders, {written.Count} guarded writes; told {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
+        output.WriteLine($"{led.Count} leaders, {written.Count} guarded writes; observed {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
         foreach (var told in new[] { observer.Tokens, flakyObserver.Tokens })
         {
             told.ShouldBe(told.Distinct().Order());
@@ -85,7 +86,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         var held = (await server.CliAsync("GET", "locks:{billing}")).Text;
         var told = (await server.CliAsync("HGETALL", "locks:{billing}:leader")).Texts;
         var queue = (await server.CliAsync("ZRANGE", "locks:{billing}:queue", "0", "-1", "WITHSCORES")).Texts;
-        return $"Held by '{held}', told {string.Join(' ', told)}, queued {string.Join(' ', queue)}.";
+        return $"Held by '{held}', leader record {string.Join(' ', told)}, queued {string.Join(' ', queue)}.";
     }
 
     private static async Task MeetAsync(CandidateProcess candidate, LeaderInfo leader, string fate)
@@ -128,7 +129,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         LeaderInfo? leader = null;
         await Eventually.BecomesTrueAsync(
             async () => (leader = await locks.Election("billing").GetLeaderAsync()) is not null && (after is null || leader.FencingToken > after),
-            "somebody else led");
+            "a new leader was elected");
         return leader!;
     }
 }

@@ -1,26 +1,26 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>What a run is measured by, beyond what is always true.</summary>
+/// <summary>Specifies the run-specific parameters of the history checks.</summary>
 internal sealed record CampaignRules
 {
-    /// <summary>Begins the name of each lock that only one process asks for, for one probe.</summary>
+    /// <summary>The name prefix of probe locks, which only one process uses.</summary>
     public const string ProbePrefix = "probe-";
 
-    /// <summary>Ends the name of a probe whose short lease shows that the other probes with its prefix could be renewed.</summary>
+    /// <summary>The name suffix of a probe whose short lease proves that the other probes with the same prefix could have been renewed.</summary>
     public const string WitnessSuffix = "witness";
 
-    /// <summary>When the documented faults let two hold at once. Default: never.</summary>
+    /// <summary>Gets the intervals in which documented faults allow overlapping holders. By default, there are none.</summary>
     public IReadOnlyList<Window> Windows { get; init; } = [];
 
-    /// <summary>How much longer than it was ready to wait an ask may take to end, on a busy machine. Default: 30 s.</summary>
+    /// <summary>Gets how long an acquire attempt can exceed its wait time on a busy machine. The default is 30 seconds.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How far a counter of tokens may be ahead of its server's clock. Default: not at all.</summary>
+    /// <summary>Gets how far a fencing token counter can be ahead of its server's clock. The default is zero.</summary>
     public TimeSpan MostTokenLead { get; init; }
 
-    /// <summary>All keys that stood in Redis at the end, when what was held had to be over. Default: none.</summary>
+    /// <summary>Gets the keys that remained in Redis after all leases should have been released or expired. By default, there are none.</summary>
     public IReadOnlyList<string> KeysAtEnd { get; init; } = [];
 
-    /// <summary>The provider's key prefix. Default: <c>locks</c>, the product's.</summary>
+    /// <summary>Gets the provider's key prefix. The default is <c>locks</c>.</summary>
     public string KeyPrefix { get; init; } = "locks";
 }

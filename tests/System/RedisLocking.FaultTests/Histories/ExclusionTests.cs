@@ -59,7 +59,7 @@ public sealed class ExclusionTests
     [Fact]
     public void A_grant_heard_late_may_be_the_earlier_one()
     {
-        // Both had asked before either heard, so which was granted first only the tokens say.
+        // Both requests were sent before either reply arrived, so only the fencing tokens show which lease was granted first.
         var verdict = new Story().Held("a", 7, 20, token: 2, asked: 0).Held("b", 9, 30, token: 1, asked: 0).Check(Failover);
 
         verdict.Violations.ShouldBeEmpty();

@@ -1,9 +1,9 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>As what a lock is held. A name stands for one kind, so readers meet writers, and permits meet permits.</summary>
-/// <param name="Word">For people.</param>
-/// <param name="AtOnce">How many may hold like this at once.</param>
-/// <param name="IsAlone">Whether nobody else may hold the lock meanwhile.</param>
+/// <summary>Describes how a lock is held. Each name is used for one lock type, so readers conflict only with writers, and permits only with permits.</summary>
+/// <param name="Word">The display name.</param>
+/// <param name="AtOnce">The maximum number of concurrent holders of this type.</param>
+/// <param name="IsAlone">Whether the holder excludes all other holders.</param>
 internal sealed record HeldAs(string Word, int AtOnce, bool IsAlone)
 {
     public static HeldAs Mutex { get; } = new("mutex", 1, true);

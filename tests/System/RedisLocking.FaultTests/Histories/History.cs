@@ -1,12 +1,13 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>All that the processes of a run saw and did, in the order of the clock.</summary>
+/// <summary>Contains the events of all processes in a run, in chronological order.</summary>
 internal sealed class History
 {
     private readonly Dictionary<(string Process, int Ask), List<HistoryEvent>> _byAsk = [];
     private readonly Dictionary<string, TimeSpan> _ends = [];
 
-    /// <exception cref="InvalidDataException">The events contradict each other: the run's record is broken, not the lock.</exception>
+    /// <summary>Sorts the events and groups them into attempts and leases.</summary>
+    /// <exception cref="InvalidDataException">The events are inconsistent, which indicates a recording error rather than a locking error.</exception>
     public History(IEnumerable<HistoryEvent> events)
     {
         Events = [.. events.OrderBy(one => one.At)];
@@ -24,18 +25,18 @@ internal sealed class History
 
     public IReadOnlyList<HistoryEvent> Events { get; }
 
-    /// <summary>Every grant that was heard, in the order in which they were heard.</summary>
+    /// <summary>Gets the acquired leases, in the order in which their holders received them.</summary>
     public IReadOnlyList<Lease> Leases { get; }
 
     public ILookup<string, Lease> ByLock { get; }
 
-    /// <summary>The moment of the last event.</summary>
+    /// <summary>Gets the time of the last event.</summary>
     public TimeSpan End => Events is [.., var last] ? last.At : TimeSpan.Zero;
 
-    /// <summary>Each ask with all that became of it, the ask first.</summary>
+    /// <summary>Gets the events of each acquire attempt, starting with its request.</summary>
     public IEnumerable<IReadOnlyList<HistoryEvent>> Asks => _byAsk.Values;
 
-    /// <summary>When the process was killed or through; at no time, if it never was.</summary>
+    /// <summary>Returns the time at which the process exited, or <see cref="TimeSpan.MaxValue"/> if it didn't.</summary>
     public TimeSpan EndOf(string process) => _ends.GetValueOrDefault(process, TimeSpan.MaxValue);
 
     private void File(AskEvent one)
@@ -43,19 +44,19 @@ internal sealed class History
         if (one is Asked)
         {
             if (!_byAsk.TryAdd((one.Process, one.Ask), [one]))
-                throw new InvalidDataException($"There is an ask of that number already: {one}");
+                throw new InvalidDataException($"Duplicate attempt ID: {one}");
         }
         else if (!_byAsk.TryGetValue((one.Process, one.Ask), out var story))
         {
-            throw new InvalidDataException($"Nothing was asked before that: {one}");
+            throw new InvalidDataException($"The event has no preceding request: {one}");
         }
         else if (one is Granted or Refused or Unavailable && story.Exists(before => before is Granted or Refused or Unavailable))
         {
-            throw new InvalidDataException($"The ask has ended before that: {one}");
+            throw new InvalidDataException($"The attempt has already completed: {one}");
         }
         else if (one is Kept or Lost or Releasing or Released && !story.Exists(before => before is Granted))
         {
-            throw new InvalidDataException($"Nothing was granted before that: {one}");
+            throw new InvalidDataException($"The event has no preceding acquisition: {one}");
         }
         else
         {

@@ -2,7 +2,7 @@ using RedisLocking.FaultTests.Histories.Checks;
 
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>Says of a history whether all was as it must be, and counts what there was.</summary>
+/// <summary>Runs all checks on a history and counts its events.</summary>
 internal static class HistoryChecker
 {
     public static Verdict Check(IEnumerable<HistoryEvent> events, CampaignRules? rules = null)

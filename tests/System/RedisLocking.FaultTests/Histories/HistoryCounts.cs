@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>How much there was of what, so that a clean run is known not to be an empty one.</summary>
+/// <summary>Contains the event counts of a history, which show that a run without violations did real work.</summary>
 internal sealed record HistoryCounts
 {
     public required int Asks { get; init; }
@@ -9,7 +9,7 @@ internal sealed record HistoryCounts
 
     public required int Refusals { get; init; }
 
-    /// <summary>Asks of which nobody knows what Redis made of them.</summary>
+    /// <summary>Gets the number of attempts whose outcome in Redis is unknown.</summary>
     public required int Unavailable { get; init; }
 
     public required int Losses { get; init; }
@@ -20,7 +20,7 @@ internal sealed record HistoryCounts
 
     public required IReadOnlyDictionary<string, int> Faults { get; init; }
 
-    /// <summary>Times that more held than should, in a window that allows it and told apart by their tokens.</summary>
+    /// <summary>Gets the number of overlaps that a fault window allows and that fencing tokens distinguish.</summary>
     public required int DocumentedDoubleHolds { get; init; }
 
     public static HistoryCounts Of(History history, int documentedDoubleHolds) => new()

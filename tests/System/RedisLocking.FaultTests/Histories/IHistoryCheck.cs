@@ -1,9 +1,9 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>One thing that must be true of every history.</summary>
+/// <summary>Represents an invariant that every history must satisfy.</summary>
 internal interface IHistoryCheck
 {
-    /// <summary>What must be true, in a few words.</summary>
+    /// <summary>Gets a short description of the invariant.</summary>
     string Name { get; }
 
     IEnumerable<Violation> Find(History history);

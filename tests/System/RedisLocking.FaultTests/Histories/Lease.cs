@@ -1,13 +1,13 @@
 namespace RedisLocking.FaultTests.Histories;
 
 /// <summary>
-/// A grant and all that its holder did with it. It was certainly held from when its answer arrived to <c>Until</c>: to the last
-/// moment for which the holder had looked at it or knew its deadline, and not beyond a release, a loss or the process's end.
+/// Represents an acquired lease and its events. The lease is known to be held from the time it was received until <c>Until</c>. That is the holder's
+/// last successful check or known deadline, but no later than a release, a loss, or the exit of the process.
 /// </summary>
-/// <param name="Asked">The ask.</param>
-/// <param name="Granted">Its answer.</param>
-/// <param name="Events">The ask, the answer and what came after them, in order.</param>
-/// <param name="Until">The end of the certain interval, never before its beginning.</param>
+/// <param name="Asked">The request.</param>
+/// <param name="Granted">The acquisition.</param>
+/// <param name="Events">All events of the attempt, in order.</param>
+/// <param name="Until">The end of the interval in which the lease is known to be held. It's never before the start.</param>
 internal sealed record Lease(Asked Asked, Granted Granted, IReadOnlyList<HistoryEvent> Events, TimeSpan Until)
 {
     public string Lock => Asked.Lock;
@@ -18,17 +18,18 @@ internal sealed record Lease(Asked Asked, Granted Granted, IReadOnlyList<History
 
     public TimeSpan From => Granted.At;
 
-    /// <summary>Redis granted it between this and <see cref="From"/>.</summary>
+    /// <summary>Gets the earliest possible grant time. Redis granted the lease between this time and <see cref="From"/>.</summary>
     public TimeSpan Earliest => Granted.NotBefore > Asked.At ? Granted.NotBefore : Asked.At;
 
-    /// <summary>A lease that was lost before it arrived was held at no time.</summary>
+    /// <summary>Gets a value indicating whether the lease is known to have been held. A lease that was lost before it arrived was never held.</summary>
     public bool WasHeld => Until > From;
 
     public bool Excludes(Lease other) => Lock == other.Lock && (As.IsAlone || other.As.IsAlone);
 
     public static Lease Of(Asked asked, Granted granted, IReadOnlyList<HistoryEvent> events, TimeSpan processEnded)
     {
-        var (known, end) = (granted.Until, processEnded);
+        var known = granted.Until;
+        var end = processEnded;
         foreach (var one in events)
         {
             if (one is Lost or Releasing && one.At < end)

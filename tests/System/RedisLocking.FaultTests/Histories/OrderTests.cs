@@ -7,7 +7,7 @@ public sealed class OrderTests
     [Fact]
     public void A_smaller_token_for_who_asked_after_the_grant_is_a_violation_that_shows_both_grants()
     {
-        // A counter over a flush.
+        // Simulate a plain counter that is reset by a flush.
         var flush = new Fault(Ms(15), "redis", "FLUSHALL", Ms(15));
         var violation = new Story().Held("a", 0, 10, token: 7).Then(flush).Held("b", 20, 30, token: 1).OnlyViolation();
 

@@ -2,7 +2,7 @@ using static RedisLocking.FaultTests.Histories.Story;
 
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>Histories of a lock that is right, made by chance: the checker says nothing of them, and finds what is then broken.</summary>
+/// <summary>Verifies that the checker accepts random valid histories and detects errors that are injected into them.</summary>
 public sealed class RandomHistoryTests
 {
     private const int Leases = 200;
@@ -23,7 +23,7 @@ public sealed class RandomHistoryTests
     [MemberData(nameof(Seeds))]
     public void A_release_that_came_too_late_is_found(int seed) => Broken(seed, (events, random) =>
     {
-        // As if the lock had been given to the next one before.
+        // Simulate the next caller acquiring the lock before this release.
         var at = random.Next(Leases - 1);
         var next = events.OfType<Granted>().ElementAt(at + 1);
         return Replace(events, events.OfType<Releasing>().ElementAt(at), releasing => releasing with { At = next.At + Ms(0.01) });
@@ -53,10 +53,11 @@ public sealed class RandomHistoryTests
     private static IReadOnlyList<HistoryEvent> Replace<T>(IReadOnlyList<HistoryEvent> events, T old, Func<T, T> change)
         where T : HistoryEvent => [.. events.Select(one => ReferenceEquals(one, old) ? change(old) : one)];
 
-    // Redis grants one after the other; each hears of it somewhat later, and has asked at some time before.
+    // Redis grants the lock to one caller at a time. Each caller requests it beforehand and receives it slightly later.
     private static IReadOnlyList<HistoryEvent> MakeStory(Random random)
     {
-        var (story, redis) = (new Story(), 0.0);
+        var story = new Story();
+        var redis = 0.0;
         for (var token = 1; token <= Leases; token++)
         {
             var asked = redis - (random.NextDouble() * 20) - 1;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>A history made by hand. Times are milliseconds of the machine's clock.</summary>
+/// <summary>Builds a history for a test. Times are in milliseconds.</summary>
 internal sealed class Story
 {
     private readonly List<HistoryEvent> _events = [];
@@ -10,7 +10,7 @@ internal sealed class Story
 
     public static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    /// <summary>A lease that was asked for, held, looked at until its end and given back.</summary>
+    /// <summary>Adds a lease that is requested, held for the specified interval, and released.</summary>
     public Story Held(
         string process, double from, double until, long token, double? asked = null, string of = "job", HeldAs? @as = null, string? id = null,
         ReleaseOutcome outcome = ReleaseOutcome.Ours, double? notBefore = null, double minHold = 0)
@@ -22,7 +22,7 @@ internal sealed class Story
             .Then(new Released(Ms(until + 1), process, ask, outcome));
     }
 
-    /// <summary>A lease that is granted, and of which nothing more is heard but the events given, made with the ask's number.</summary>
+    /// <summary>Adds an acquired lease, followed only by the specified events. Each function receives the attempt ID.</summary>
     public Story Granted(string process, double from, long token, params Func<int, HistoryEvent>[] then)
     {
         var ask = Ask(process, from - 1, "job", null);
@@ -32,14 +32,14 @@ internal sealed class Story
         return this;
     }
 
-    /// <summary>A lease whose holder is told that it is lost.</summary>
+    /// <summary>Adds a lease whose holder is notified of its loss.</summary>
     public Story Loses(string process, double from, double at, string of)
     {
         var ask = Ask(process, from - 1, of, null);
         return Then(new Granted(Ms(from), process, ask, $"{process}/{ask}", ask)).Then(new Lost(Ms(at), process, ask));
     }
 
-    /// <summary>An ask, and what became of it.</summary>
+    /// <summary>Adds an acquire attempt, followed by the specified events.</summary>
     public Story AskedFor(string process, double at, double wait, params Func<int, HistoryEvent>[] then)
     {
         var ask = ++_asks;
@@ -49,7 +49,7 @@ internal sealed class Story
         return this;
     }
 
-    /// <summary>A write that was answered a millisecond after it was sent.</summary>
+    /// <summary>Adds a write that completes one millisecond after it's sent.</summary>
     public Story Writes(string process, double sent, long token, WriteOutcome outcome, string of = "job") =>
         Then(new Wrote(Ms(sent + 1), process, of, token, outcome, Ms(sent)));
 
@@ -61,7 +61,7 @@ internal sealed class Story
 
     public Verdict Check(CampaignRules? rules = null) => HistoryChecker.Check(_events, rules);
 
-    /// <summary>The one violation that there is.</summary>
+    /// <summary>Asserts that there is exactly one violation, and returns it.</summary>
     public Violation OnlyViolation(CampaignRules? rules = null) => Check(rules).Violations.ShouldHaveSingleItem();
 
     private int Ask(string process, double at, string of, HeldAs? @as, double minHold = 0)

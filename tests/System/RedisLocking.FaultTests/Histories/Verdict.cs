@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>What a history showed.</summary>
+/// <summary>Represents the result of checking a history.</summary>
 internal sealed record Verdict(HistoryCounts Counts, IReadOnlyList<Violation> Violations)
 {
     public bool IsClean => Violations.Count == 0;

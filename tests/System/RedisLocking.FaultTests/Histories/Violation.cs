@@ -1,9 +1,9 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>Something that must never be, with the fewest events that show it.</summary>
-/// <param name="Check">The check that found it.</param>
-/// <param name="Sentence">What happened.</param>
-/// <param name="Excerpt">The events, in the order of the clock; and the faults that went on meanwhile.</param>
+/// <summary>Represents a violated invariant and the events that demonstrate it.</summary>
+/// <param name="Check">The name of the check.</param>
+/// <param name="Sentence">A description of what happened.</param>
+/// <param name="Excerpt">The relevant events and any concurrent faults, in chronological order.</param>
 internal sealed record Violation(string Check, string Sentence, IReadOnlyList<HistoryEvent> Excerpt)
 {
     public static Violation Of(IHistoryCheck check, History history, string sentence, params IEnumerable<HistoryEvent> events)

@@ -1,14 +1,14 @@
 namespace RedisLocking.FaultTests.Histories;
 
-/// <summary>A time in which a documented fault lets two hold what one should, told apart by their tokens.</summary>
-/// <param name="From">When the fault began.</param>
-/// <param name="Until">When its last consequence is over.</param>
-/// <param name="Why">The row of the guarantees that allows it.</param>
+/// <summary>Represents an interval in which a documented fault allows overlapping holders with distinct fencing tokens.</summary>
+/// <param name="From">The start of the fault.</param>
+/// <param name="Until">The time at which the fault no longer has any effect.</param>
+/// <param name="Why">The documented exception that allows the overlap.</param>
 internal sealed record Window(TimeSpan From, TimeSpan Until, string Why);
 
 internal static class Windows
 {
-    /// <summary>Whether all of the interval lies in them: one may end in the next one.</summary>
+    /// <summary>Returns whether the windows together cover the whole interval.</summary>
     public static bool Cover(this IReadOnlyList<Window> windows, TimeSpan from, TimeSpan until)
     {
         foreach (var window in windows.OrderBy(one => one.From))
@@ -20,7 +20,7 @@ internal static class Windows
         return from >= until;
     }
 
-    /// <summary>Whether one of them has a moment with the interval in common.</summary>
+    /// <summary>Returns whether any window overlaps the interval.</summary>
     public static bool Meet(this IReadOnlyList<Window> windows, TimeSpan from, TimeSpan until)
     {
         foreach (var window in windows)

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.SeededBugs;
 
-/// <summary>A lease is counted from before its request was sent. A holder that counts from the reply believes too long.</summary>
+/// <summary>A lease's validity must be measured from before its request was sent. A holder that measures from the reply relies on it for too long.</summary>
 public sealed class LostFromReplyTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
@@ -15,7 +15,7 @@ public sealed class LostFromReplyTests
     [Fact]
     public async Task The_same_run_is_clean_when_the_lease_is_asked() => (await RunAsync(_ => null)).ShouldBeEmpty();
 
-    // The reply takes a second, and what its process sends after it does not arrive: the lease ends in Redis a TTL after it was granted there.
+    // The reply is delayed by one second and later requests are held, so the lease expires in Redis one TTL after it was granted.
     private static async Task<IEnumerable<string>> RunAsync(Func<TimeSpan, Func<ILockLease, bool>?> believes)
     {
         await using var run = await SeededRun.StartAsync(Ttl);

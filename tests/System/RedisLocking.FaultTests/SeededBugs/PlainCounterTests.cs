@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.SeededBugs;
 
-/// <summary>A campaign finds tokens that are only counted: a FLUSHALL begins them anew.</summary>
+/// <summary>Verifies that a campaign detects fencing tokens from a plain counter, which FLUSHALL resets.</summary>
 public sealed class PlainCounterTests(ITestOutputHelper output)
 {
     [Fact]

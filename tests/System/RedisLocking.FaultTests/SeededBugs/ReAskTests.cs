@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.SeededBugs;
 
-/// <summary>An ask that arrives when its waiter has long given up must find its place gone, and not make a new one for nobody.</summary>
+/// <summary>A poll that arrives after its waiter has timed out must not create a new queue entry.</summary>
 public sealed class ReAskTests
 {
     private const string Queue = $"{SeededRun.Key}:queue";
@@ -32,20 +32,20 @@ public sealed class ReAskTests
         await using (var waiter = run.OpenBehindNetwork())
         {
             var waiting = run.AskAsync("b", waiter, TimeSpan.FromSeconds(3));
-            await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 1, "the other one waits");
+            await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 1, "the other caller is waiting");
 
-            // A waiter asks again when a stay finds no mark.
+            // A waiter polls again when a keep-alive finds that the lock isn't marked as having waiters.
             late = run.Network.DetainNextRequestContaining(AskingAgain);
             await run.Server.CliAsync("SET", SeededRun.Key, lease.LeaseId, "PX", "30000");
             await late.Caught.WithPatience();
             (await waiting).ShouldBeNull();
 
-            // On a busy machine it closes before it is connected again, and what it could not take back would stay.
-            await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 0, "it left its place");
+            // Wait for the waiter to leave the queue. On a busy machine, the provider could otherwise close before it reconnects and leave its entry behind.
+            await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 0, "the waiter left the queue");
         }
 
-        // Redis must have seen it go, or the new place is taken for a living one's and passed over.
-        await Eventually.BecomesTrueAsync(async () => await OthersAsync(run, lease) == 0, "the other one is gone");
+        // Wait until Redis has seen the disconnect, so that it doesn't treat the new queue entry as belonging to a live process.
+        await Eventually.BecomesTrueAsync(async () => await OthersAsync(run, lease) == 0, "the other provider has disconnected");
         await late.DeliverAsync().WithPatience();
         await run.ReleaseAsync(lease);
         return await run.JudgeAsync(isOver: true);

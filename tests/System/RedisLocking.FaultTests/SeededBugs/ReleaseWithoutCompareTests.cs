@@ -2,10 +2,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.SeededBugs;
 
-/// <summary>A release that arrives when its lease is over must not delete the next one's lock.</summary>
+/// <summary>A release that arrives after its lease has expired must not delete the next holder's lock.</summary>
 public sealed class ReleaseWithoutCompareTests
 {
-    // Whoever is deleted hears of it at its next renewal, a third of this later.
+    // A holder whose lock is deleted detects it at the next renewal, after one third of the TTL.
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(4);
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class ReleaseWithoutCompareTests
         var releasing = run.ReleaseAsync(late);
         var second = (await run.AskAsync("b", b, SeededRun.Long))!;
 
-        // What it was granted by message is renewed at once, and a renewal after the deletion would tell it.
+        // Wait for the renewal that immediately follows a handoff. If it ran after the deletion, it would detect the loss.
         await Task.Delay(TimeSpan.FromMilliseconds(300));
         run.Network.PassRequests();
         await releasing;

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.SeededBugs;
 
-/// <summary>A renewal must tell a holder that its key is gone or another's, and not take the lock back.</summary>
+/// <summary>A renewal must report that the key is missing or has another holder, and must not reacquire the lock.</summary>
 public sealed class RenewalThatCreatesTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1);
@@ -19,7 +19,7 @@ public sealed class RenewalThatCreatesTests
     [Fact]
     public async Task The_same_run_is_clean_with_the_renewal_that_only_renews() => (await RunAsync(bug: null)).ShouldBeEmpty();
 
-    // Beyond the documented window, in which the first one may not know yet.
+    // Run beyond the documented window in which the first holder might not have detected the deletion.
     private static async Task<IEnumerable<string>> RunAsync(RequestRewriter? bug)
     {
         await using var run = await SeededRun.StartAsync(Ttl, bug);

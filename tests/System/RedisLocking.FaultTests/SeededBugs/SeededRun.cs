@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.SeededBugs;
 
-/// <summary>A run that is played step by step, with a bug on the wire or without; what its processes see is judged as a campaign's is.</summary>
+/// <summary>Runs a scripted scenario, optionally with a bug injected by a proxy, and checks its history like that of a campaign.</summary>
 internal sealed class SeededRun : IAsyncDisposable
 {
     public const string Key = "locks:{job}";
@@ -20,16 +20,18 @@ internal sealed class SeededRun : IAsyncDisposable
 
     private SeededRun(RedisServer server, TimeSpan ttl, RequestRewriter? bug)
     {
-        (Server, _ttl, _bug) = (server, ttl, bug);
+        Server = server;
+        _ttl = ttl;
+        _bug = bug;
         Network = TcpProxy.Start(server.Port, bug);
     }
 
-    /// <summary>How long a lock is waited for that will be granted.</summary>
+    /// <summary>Gets the wait time for an acquisition that is expected to succeed.</summary>
     public static TimeSpan Long { get; } = TimeSpan.FromSeconds(50);
 
     public RedisServer Server { get; }
 
-    /// <summary>Where the bug is.</summary>
+    /// <summary>Gets the proxy that injects the bug.</summary>
     public TcpProxy Network { get; }
 
     public static async Task<SeededRun> StartAsync(TimeSpan ttl, RequestRewriter? bug = null) => new(await RedisServer.StartAsync(), ttl, bug);
@@ -38,7 +40,7 @@ internal sealed class SeededRun : IAsyncDisposable
 
     public RedisLockProvider OpenDirectly() => Open(Server.Endpoint);
 
-    /// <summary>A process asks for the lock, and tells what it was answered.</summary>
+    /// <summary>Attempts to acquire the lock for a simulated process, and records the result.</summary>
     public async Task<ILockLease?> AskAsync(string process, RedisLockProvider locks, TimeSpan wait)
     {
         var ask = ++_asked;
@@ -65,7 +67,7 @@ internal sealed class SeededRun : IAsyncDisposable
         return lease;
     }
 
-    /// <summary>The holder looks whether it still holds, as it thinks fit.</summary>
+    /// <summary>Records that the lease is held if the holder considers it valid. By default, the lease itself is checked.</summary>
     public void Look(ILockLease lease, Func<ILockLease, bool>? believes = null)
     {
         var at = Clock.Now;
@@ -73,7 +75,7 @@ internal sealed class SeededRun : IAsyncDisposable
             _events.Add(new Kept(at, _asks[lease].Process, _asks[lease].Ask));
     }
 
-    /// <summary>The holder gives it back.</summary>
+    /// <summary>Releases the lease and records the result.</summary>
     public async Task ReleaseAsync(ILockLease lease)
     {
         var (process, ask) = _asks[lease];
@@ -82,7 +84,7 @@ internal sealed class SeededRun : IAsyncDisposable
         _events.Add(new Released(Clock.Now, process, ask, wasOurs ? ReleaseOutcome.Ours : ReleaseOutcome.NotOurs));
     }
 
-    /// <summary>Somebody deletes the lock: from now on and for a TTL two may hold it.</summary>
+    /// <summary>Deletes the lock, which allows overlapping holders for one TTL.</summary>
     public async Task DeleteAsync()
     {
         var at = Clock.Now;
@@ -91,11 +93,11 @@ internal sealed class SeededRun : IAsyncDisposable
         _windows.Add(new Window(at, Clock.Now + _ttl, "the key is deleted"));
     }
 
-    /// <summary>The checks that found something.</summary>
-    /// <param name="isOver">Whether all has been given back, so that nothing may be left.</param>
+    /// <summary>Checks the history and returns the names of the checks that failed.</summary>
+    /// <param name="isOver">Whether all leases have been released, so no keys can remain.</param>
     public async Task<IEnumerable<string>> JudgeAsync(bool isOver = false)
     {
-        // A provider that closes waits for those who hold.
+        // Dispose the leases first, because closing a provider waits for its holders.
         foreach (var lease in _asks.Keys)
             await lease.DisposeAsync();
         if (_bug is not null)

@@ -2,18 +2,18 @@ using RedisLocking.FaultTests.Histories;
 
 namespace RedisLocking.FaultTests.Timelines;
 
-/// <summary>A process and a lock: a row of the picture.</summary>
+/// <summary>Represents a row of the timeline for one process and lock.</summary>
 internal sealed record Lane(string Process, string Lock);
 
-/// <summary>A wait or a hold: a rectangle in its lane.</summary>
-/// <param name="Lane">Its lane.</param>
-/// <param name="Look">What it is, for its colour and the legend.</param>
-/// <param name="From">Its beginning.</param>
-/// <param name="Until">Its end.</param>
-/// <param name="Events">What is read when the mouse is over it.</param>
+/// <summary>Represents a rectangle that shows a wait or a held lease.</summary>
+/// <param name="Lane">The row that contains the mark.</param>
+/// <param name="Look">The style, which determines the color and legend text.</param>
+/// <param name="From">The start time.</param>
+/// <param name="Until">The end time.</param>
+/// <param name="Events">The events to show in the tooltip.</param>
 internal sealed record Mark(Lane Lane, Look Look, TimeSpan From, TimeSpan Until, IReadOnlyList<HistoryEvent> Events)
 {
-    /// <summary>All of a history, in the order in which they were asked for.</summary>
+    /// <summary>Returns the marks for a history, ordered by start time.</summary>
     public static IReadOnlyList<Mark> AllOf(History history)
     {
         var leases = history.Leases.ToDictionary(lease => lease.Asked);

@@ -5,7 +5,7 @@ using RedisLocking.FaultTests.Histories;
 
 namespace RedisLocking.FaultTests.Timelines;
 
-/// <summary>The elements of a timeline, and where they stand.</summary>
+/// <summary>Lays out the SVG elements of a timeline.</summary>
 internal sealed class Picture
 {
     private const double Width = 1400, Left = 260, Right = 20, Top = 84, LaneHeight = 26, Bar = 14, Thinnest = 1.5;
@@ -74,7 +74,7 @@ internal sealed class Picture
 
     private static string Short(string text, int length = LongestText / 2) => text.Length <= length ? text : text[..(length - 1)] + "…";
 
-    // A name may have characters that no XML can hold, escaped or not; half of a pair that was cut is one of them.
+    // Replaces characters that XML can't represent even when escaped, such as a surrogate whose pair was truncated.
     private static string Allowed(string text) =>
         string.Concat(text.EnumerateRunes().Select(rune => rune.IsBmp && !XmlConvert.IsXmlChar((char)rune.Value) ? "\uFFFD" : rune.ToString()));
 

@@ -4,15 +4,15 @@ using RedisLocking.FaultTests.Histories;
 namespace RedisLocking.FaultTests.Timelines;
 
 /// <summary>
-/// A picture (SVG) of who waited and who held, a lane for each process and lock, with the faults behind it. Holds are drawn as the
-/// checker counts them: for as long as they were certain.
+/// Draws an SVG timeline of waits and held leases, with one lane per process and lock, and faults in the background. As in the checker, a lease
+/// covers only the interval in which it's known to be held.
 /// </summary>
 internal static class Timeline
 {
-    /// <summary>Lanes beyond these are left out, the latest first: a picture is for an excerpt, or for a glance at a whole run.</summary>
+    /// <summary>The maximum number of lanes. Later lanes are omitted, because a timeline shows an excerpt or an overview.</summary>
     public const int MostLanes = 60;
 
-    /// <summary>Waits and holds beyond these are left out, the latest first.</summary>
+    /// <summary>The maximum number of marks. Later marks are omitted.</summary>
     public const int MostMarks = 4_000;
 
     public static string Draw(string title, IEnumerable<HistoryEvent> events)

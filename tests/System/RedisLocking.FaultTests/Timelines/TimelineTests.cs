@@ -24,7 +24,7 @@ public sealed class TimelineTests
     [Fact]
     public void Draw_Holds_StandInTheirLaneAndAreAsLongAsTheyLasted()
     {
-        // From -1, when the first one asked, to 21, when the last one was answered.
+        // The timeline spans from the first request at -1 ms to the last reply at 21 ms.
         var holds = Rects(Draw(new Story().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), "alone");
 
         Number(holds[0], "y").ShouldBeLessThan(Number(holds[1], "y"));

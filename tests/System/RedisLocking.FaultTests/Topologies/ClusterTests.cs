@@ -3,7 +3,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>What is special about locks of which each lies on the node that has its slot.</summary>
+/// <summary>Tests locking behavior that is specific to Redis Cluster, where each lock is stored on the node that owns its slot.</summary>
 public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<ClusterTopology>
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
@@ -82,7 +82,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var from = await Cluster.PrimaryOfAsync(slot);
         var handle = await (await locks.Mutex(name).AcquireAsync(Long)).DetachAsync();
         var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other one waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
 
@@ -104,11 +104,11 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
 
         var saidBefore = await Cluster.CountTryAgainAsync();
 
-        // The counter of tokens has moved and the lock is nowhere: neither node runs a script that needs both (TRYAGAIN).
+        // The token counter has moved and the lock key doesn't exist, so both nodes return TRYAGAIN for a script that needs both keys.
         var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
         await migration.MoveKeysAsync();
         var asking = OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > saidBefore, "a node said TRYAGAIN");
+        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > saidBefore, "a node returned TRYAGAIN");
         asking.IsCompleted.ShouldBeFalse();
         await migration.FinishAsync();
 
@@ -127,13 +127,13 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var before = await Cluster.CountTryAgainAsync();
         var lease = await locks.Mutex(name).AcquireAsync(Long);
         var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other one waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
-        // The lock has moved and its queue has not: a release needs both.
+        // The lock key has moved but its queue hasn't, and a release needs both.
         var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
         await migration.MoveAsync($"locks:{{{name}}}");
         var releasing = lease.ReleaseAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > before, "a node said TRYAGAIN");
+        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > before, "a node returned TRYAGAIN");
         releasing.IsCompleted.ShouldBeFalse();
         waiting.IsCompleted.ShouldBeFalse();
         await migration.MoveKeysAsync();
@@ -157,14 +157,14 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var from = await Cluster.PrimaryOfAsync(slot);
         var lease = await Lock(locks).AcquireAsync(Long);
         var waiting = OutsideOfTheFlow.RunAsync(() => Lock(other).AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other one waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
         var place = (await from.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
 
-        // All keys are still here. A hand-off would delete the queue, and from then on the node refuses every command for it.
+        // All keys are still on the source node. A handoff would delete the queue, after which the node rejects every command for it.
         var before = await Cluster.CountTryAgainAsync();
         var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
         var releasing = lease.ReleaseAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => releasing.IsCompleted || await Cluster.CountTryAgainAsync() > before, "the release was answered");
+        await Eventually.BecomesTrueAsync(async () => releasing.IsCompleted || await Cluster.CountTryAgainAsync() > before, "the release received a reply");
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 

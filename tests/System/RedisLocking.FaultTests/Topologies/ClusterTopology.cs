@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>A Cluster of three primaries with a replica each.</summary>
+/// <summary>Runs a cluster of three primaries with one replica each.</summary>
 public sealed class ClusterTopology : Topology
 {
     private RedisCluster? _cluster;

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>A primary that gives way to its replica, or dies: whoever holds or waits goes on with the new one.</summary>
+/// <summary>Verifies that holders and waiters continue on the new primary after a planned or unplanned failover.</summary>
 public sealed class FailoverTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
@@ -50,7 +50,7 @@ public sealed class FailoverTests
         await using var other = Topology.Open(redis.ConnectionString);
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(Long);
         var waiting = OutsideOfTheFlow.RunAsync(() => AcquireAsync(other, "awaited"));
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other one waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -90,7 +90,7 @@ public sealed class FailoverTests
         await using var other = Topology.Open(cluster.ConnectionString);
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(Long);
         var waiting = OutsideOfTheFlow.RunAsync(() => AcquireAsync(other, "awaited"));
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other one waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
 
         var promoted = await cluster.SwitchOverAsync(await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("awaited")));
 
@@ -123,7 +123,7 @@ public sealed class FailoverTests
         return lease!;
     }
 
-    // A release whose connection breaks before its answer is not confirmed.
+    // Waits until the provider has reconnected, because a release is unconfirmed if its connection fails before the reply.
     private static async Task HasFoundThePrimaryAsync(RedisLockProvider locks, string probe = "probe")
     {
         await using var lease = await OutsideOfTheFlow.RunAsync(() => AcquireAsync(locks, probe));
@@ -139,7 +139,7 @@ public sealed class FailoverTests
         }
     }
 
-    // A client that has not yet found the new primary says that the lock is unavailable, which is no answer.
+    // Retries while the client reports that the lock is unavailable, because it hasn't found the new primary yet.
     private static async Task<bool> RefusedAsync(RedisLockProvider locks, string name)
     {
         var wasGranted = false;
@@ -156,7 +156,7 @@ public sealed class FailoverTests
                     return false;
                 }
             },
-            "Redis answers");
+            "Redis responds");
         return !wasGranted;
     }
 

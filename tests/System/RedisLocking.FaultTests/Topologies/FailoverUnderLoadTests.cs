@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>How soon the first lock is granted on a primary that was just promoted, while clients ask for locks all the time.</summary>
+/// <summary>Measures how soon a newly promoted primary grants its first lock while clients continuously acquire locks.</summary>
 public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(10);
@@ -33,14 +33,14 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         var first = Stopwatch.GetElapsedTime(promotedAt, await FirstGrantAsync(promoted).WaitAsync(Generous));
 
         var before = clients.Grants;
-        await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks go on being granted");
+        await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks continue to be granted");
         await clients.StopAsync();
 
-        output.WriteLine($"{(sentinelsAreNamed ? "Sentinels" : "servers")} named, the primary {(primaryDies ? "dies" : "gives way")}: the first grant came {first.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} times nobody knew");
+        output.WriteLine($"{(sentinelsAreNamed ? "Sentinels" : "servers")} named, the primary {(primaryDies ? "dies" : "is demoted")}: the first grant came {first.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} unavailable");
         first.ShouldBeLessThan(Generous);
     }
 
-    // Nobody else writes there any more: what moves the counter of tokens is a grant.
+    // Only an acquisition can change the fencing token counter on the promoted server.
     private static async Task<long> FirstGrantAsync(RedisServer promoted)
     {
         await using var connection = await promoted.ConnectAsync();

@@ -2,13 +2,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>What a lock does, over a way to run Redis that is in order.</summary>
+/// <summary>Tests basic locking behavior on a healthy Redis topology.</summary>
 public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime, IClassFixture<TTopology>
     where TTopology : Topology
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
 
-    // Of its own for each test, and on another node of a Cluster as chance has it.
+    // Each test uses a unique name, which maps to a random node in a cluster.
     private readonly string _name = $"n{Guid.NewGuid():N}";
 
     protected TTopology Topology => topology;

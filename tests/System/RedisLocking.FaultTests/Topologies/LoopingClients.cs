@@ -3,8 +3,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.FaultTests.Topologies;
 
 /// <summary>
-/// Clients that take, hold and release a few locks over and over, and others that nobody else asks for, while servers come and go
-/// under them. A lock that was released where no replica heard of it is held on the new primary for what is left of its TTL.
+/// Repeatedly acquires and releases a few contended locks and some uncontended locks during failovers. If a release wasn't replicated, the lock
+/// remains held on the new primary until its TTL expires.
 /// </summary>
 internal sealed class LoopingClients : IAsyncDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class LoopingClients : IAsyncDisposable
         _running = Task.WhenAll(providers.SelectMany(locks => names.Append(null).Select(name => Task.Run(() => LoopAsync(locks, name)))));
     }
 
-    /// <summary>How many grants there were so far.</summary>
+    /// <summary>Gets the number of acquisitions so far.</summary>
     public int Grants
     {
         get
@@ -34,16 +34,18 @@ internal sealed class LoopingClients : IAsyncDisposable
         }
     }
 
-    /// <summary>How many calls ended as "nobody knows".</summary>
+    /// <summary>Gets the number of calls that threw <see cref="LockUnavailableException"/>.</summary>
     public int Unavailable { get; private set; }
 
-    /// <summary>Lets them end what they do; fails when one met anything but an answer or "nobody knows", or when a later grant of a lock did not have the greater token.</summary>
+    /// <summary>
+    /// Stops the clients after their current calls. Fails if a call threw an unexpected exception or the fencing tokens of a lock didn't increase.
+    /// </summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
         await _running.WithPatience();
         foreach (var (name, tokens) in _tokens)
-            tokens.Zip(tokens.Skip(1)).ShouldAllBe(pair => pair.First < pair.Second, $"the tokens of {name} rise in the order of its grants");
+            tokens.Zip(tokens.Skip(1)).ShouldAllBe(pair => pair.First < pair.Second, $"the tokens of {name} increase in acquisition order");
     }
 
     public async ValueTask DisposeAsync()

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>Five independent servers of which any two may be down.</summary>
+/// <summary>Tests a quorum of five independent servers, any two of which can be down.</summary>
 public sealed class QuorumTests(ITestOutputHelper output)
 {
     private const int Acquisitions = 10_000;
@@ -39,7 +39,7 @@ public sealed class QuorumTests(ITestOutputHelper output)
                 {
                     await using var lease = await locks.Mutex(name).AcquireAsync(Long);
 
-                    // Nobody else is here while the lease lives: what stands there is of the holder before.
+                    // The lease is exclusive, so the stored token belongs to the previous holder.
                     last.TryGetValue(name, out var before);
                     if (lease.Lost.IsCancellationRequested)
                         continue;
@@ -65,7 +65,7 @@ public sealed class QuorumTests(ITestOutputHelper output)
         Ttl = Ttl,
     });
 
-    // A server that came back empty is down for as long as it is held off: only then is it the next ones' turn.
+    // A server that restarts empty is unavailable during its hold-off, so wait for it to rejoin before injecting the next fault.
     private static async Task<int> TroubleAsync(RedisServer[] servers, CancellationToken done)
     {
         var random = new Random(9);

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>Clients that name the Sentinels and the service follow to the primary that is promoted, with what they hold and wait for.</summary>
+/// <summary>Verifies that clients that connect through Sentinels switch to the promoted primary, together with their leases and waiters.</summary>
 public sealed class SentinelFailoverTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
@@ -32,7 +32,7 @@ public sealed class SentinelFailoverTests
         await using var other = Topology.Open(redis.SentinelConnectionString);
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(Long);
         var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex("awaited").AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other one waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -100,7 +100,7 @@ public sealed class SentinelFailoverTests
         (await lease.ReleaseAsync()).ShouldBeTrue();
     }
 
-    // The former primary takes writes until a Sentinel tells it; how long a client goes on there is not what is asked here.
+    // The previous primary accepts writes until a Sentinel reconfigures it. This test doesn't measure how long a client keeps using it.
     private static async Task<ILockLease> GrantedOnAsync(RedisLockProvider locks, RedisServer primary)
     {
         for (var number = 0; ; number++)

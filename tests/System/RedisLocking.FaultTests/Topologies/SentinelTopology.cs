@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>A primary with replicas and Sentinels; clients are told the Sentinels, who name the primary.</summary>
+/// <summary>Runs a primary with replicas and Sentinels. Clients discover the primary through the Sentinels.</summary>
 public sealed class SentinelTopology : Topology
 {
     private RedisWithSentinels? _redis;

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>What is said when Sentinels cannot name a primary, and what it takes for them to do so.</summary>
+/// <summary>Tests the errors that occur when Sentinels can't identify a primary, and the configurations in which they can.</summary>
 public sealed class SentinelTroubleTests(RedisWithSentinelsFixture fixture) : IClassFixture<RedisWithSentinelsFixture>
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
@@ -62,7 +62,7 @@ public sealed class SentinelTroubleTests(RedisWithSentinelsFixture fixture) : IC
     }
 }
 
-/// <summary>A primary, replicas and Sentinels that stay as they are.</summary>
+/// <summary>Provides a primary, replicas, and Sentinels that tests don't modify.</summary>
 public sealed class RedisWithSentinelsFixture : IAsyncLifetime
 {
     private RedisWithSentinels? _redis;

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>One server.</summary>
+/// <summary>Runs a single server.</summary>
 public abstract class StandaloneTopology : Topology
 {
     private readonly RedisServerOptions _options;

@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>One server behind TLS. No connection string can say that its certificate is trusted, so the application makes the connection.</summary>
+/// <summary>Runs a single server with TLS. A connection string can't specify a trusted certificate, so the connection is application-managed.</summary>
 public sealed class TlsTopology : Topology
 {
     private readonly List<IConnectionMultiplexer> _connections = [];

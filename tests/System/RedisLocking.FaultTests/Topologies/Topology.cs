@@ -2,13 +2,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Topologies;
 
-/// <summary>A way to run Redis that the tests of a class share. A test that breaks servers starts its own.</summary>
+/// <summary>Represents a Redis topology that the tests of a class share. A test that injects server faults starts dedicated servers.</summary>
 public abstract class Topology : IAsyncLifetime
 {
-    // Servers that run: on a busy machine even the first connection may take longer than the default deadline.
+    // On a busy machine, the first connection to a running server can take longer than the default deadline.
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>Another process' provider, as it were, with a connection of its own.</summary>
+    /// <summary>Opens a provider with a separate connection, which simulates another process.</summary>
     public abstract RedisLockProvider Open();
 
     /// <inheritdoc/>
@@ -21,7 +21,7 @@ public abstract class Topology : IAsyncLifetime
         new(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = Patience });
 }
 
-/// <summary>One server, which writes what it is told to a file.</summary>
+/// <summary>Runs a single server with an append-only file.</summary>
 public sealed class StandaloneWithAof : StandaloneTopology
 {
     public StandaloneWithAof()
@@ -30,7 +30,7 @@ public sealed class StandaloneWithAof : StandaloneTopology
     }
 }
 
-/// <summary>One server, which keeps nothing over a restart.</summary>
+/// <summary>Runs a single server without persistence.</summary>
 public sealed class StandaloneInMemory : StandaloneTopology
 {
     public StandaloneInMemory()
@@ -39,7 +39,7 @@ public sealed class StandaloneInMemory : StandaloneTopology
     }
 }
 
-/// <summary>One server that wants a password.</summary>
+/// <summary>Runs a single server that requires a password.</summary>
 public sealed class StandaloneWithPassword : StandaloneTopology
 {
     public StandaloneWithPassword()

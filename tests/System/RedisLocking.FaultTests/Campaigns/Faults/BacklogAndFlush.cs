@@ -4,7 +4,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>Thousands of callers of a worker wait for a few mutexes, while the token counters are compared with the clock. A flush follows.</summary>
+/// <summary>
+/// Makes thousands of callers in one worker wait for a few mutexes while the fencing token counters are compared with the clock. Then flushes all
+/// data.
+/// </summary>
 internal sealed class BacklogAndFlush : CampaignFault
 {
     private static readonly TimeSpan BetweenReadings = TimeSpan.FromMilliseconds(200);

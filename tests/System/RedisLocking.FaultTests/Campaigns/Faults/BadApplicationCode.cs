@@ -3,8 +3,8 @@ using RedisLocking.FaultTests.Campaigns.Workers;
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
 /// <summary>
-/// A worker's logger, its listener for metrics or for spans, its callbacks of <c>Lost</c>, or all of them are slow, block or throw, for longer
-/// than a TTL. The worker keeps its leases, or their tokens fire in time.
+/// Makes a worker's logger, metric listener, activity listener, <c>Lost</c> callbacks, or all of them slow, block, or throw for longer than a TTL.
+/// The worker must either retain its leases or cancel their <c>Lost</c> tokens in time.
 /// </summary>
 internal sealed class BadApplicationCode : ProbedFault
 {
@@ -24,7 +24,7 @@ internal sealed class BadApplicationCode : ProbedFault
 
     public override string Name { get; }
 
-    /// <summary>The same while the worker cannot reach Redis.</summary>
+    /// <summary>Returns a variant of this fault during which the worker can't reach Redis.</summary>
     public BadApplicationCode InPartition() => new($"{Name} in a partition", _command, isPartitioned: true);
 
     protected override async Task HappenToAsync(CampaignWorker worker, Random random)

@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
 /// <summary>
-/// Every thread of a process's thread pool is blocked, for less than its TTL or for more. It keeps what it holds, or its tokens say in time that it does
-/// not.
+/// Blocks every thread pool thread of a worker for less or more than the TTL. The worker must either retain its leases or cancel their <c>Lost</c>
+/// tokens in time.
 /// </summary>
 internal sealed class BlockedThreadPool : CampaignFault
 {

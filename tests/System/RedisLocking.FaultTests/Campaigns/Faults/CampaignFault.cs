@@ -1,32 +1,32 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>Something that is done to a process, a server or the network, and undone when it is over.</summary>
+/// <summary>Represents a temporary fault that is injected into a process, a server, or the network.</summary>
 internal abstract class CampaignFault
 {
-    /// <summary>For the counts: one kind of fault has one name.</summary>
+    /// <summary>Gets the name under which the fault is counted.</summary>
     public abstract string Name { get; }
 
     /// <summary>
-    /// The row of the guarantees by which whoever held when it happened and whoever came after may both hold until the first one's deadline;
-    /// null: none, holders stay alone.
+    /// Gets the documented exception to mutual exclusion that this fault causes, or null if there is none. During such a fault, the current holder
+    /// and the next holder can overlap until the current holder's deadline.
     /// </summary>
     public virtual string? Opens => null;
 
-    /// <summary>Whether that is because a server's data are gone, of which a server that is held off makes nothing.</summary>
+    /// <summary>Gets a value indicating whether the overlap is caused by data loss, which a restart hold-off protects against.</summary>
     public virtual bool LosesData => false;
 
-    /// <summary>Whether the process that it befalls does nothing meanwhile.</summary>
+    /// <summary>Gets a value indicating whether the affected process is stalled during the fault.</summary>
     public virtual bool Stops => false;
 
-    /// <summary>Whether a worker may close its provider meanwhile. False if the fault judges what that provider does.</summary>
+    /// <summary>Gets a value indicating whether a worker can close its provider during the fault. False if the fault checks that provider's behavior.</summary>
     public virtual bool AllowsClosing => true;
 
-    /// <summary>Happens, and is over when this returns.</summary>
-    /// <param name="arena">What there is.</param>
-    /// <param name="random">Chooses what it befalls and how long it lasts: the same numbers in the same order, whatever happens meanwhile.</param>
-    /// <returns>What it befell.</returns>
+    /// <summary>Injects the fault and waits until it's over.</summary>
+    /// <param name="arena">The servers and workers.</param>
+    /// <param name="random">Selects the target and duration. Implementations must draw the same numbers in the same order on every run.</param>
+    /// <returns>The name of the target.</returns>
     public abstract Task<string> HappenAsync(Arena arena, Random random);
 
-    /// <summary>A time between the two.</summary>
+    /// <summary>Returns a random duration in the specified range of milliseconds.</summary>
     protected static TimeSpan Between(Random random, int milliseconds, int most) => TimeSpan.FromMilliseconds(random.Next(milliseconds, most));
 }

@@ -1,6 +1,9 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker closes providers with <c>DisposeAsync</c> while callers take turns at locks with a long TTL. None of these may stay taken.</summary>
+/// <summary>
+/// Makes a worker close providers with <c>DisposeAsync</c> while callers contend for locks with a long TTL. None of the locks can remain held
+/// afterward.
+/// </summary>
 internal sealed class ClosedProvider : CampaignFault
 {
     private const int Rounds = 2;
@@ -13,7 +16,7 @@ internal sealed class ClosedProvider : CampaignFault
     {
         var worker = arena.Workers[random.Next(arena.Workers.Count)];
 
-        // With a delay, the closing meets more calls that are on their way.
+        // Delay the replies, so that more calls are in flight when the provider is closed.
         worker.Access.DelayReplies(Between(random, 5, 25));
         for (var round = 0; round < Rounds; round++)
         {

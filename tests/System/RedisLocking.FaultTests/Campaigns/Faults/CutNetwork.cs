@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>What a worker sends does not arrive, or what it is answered; then all of it does, or the connections break.</summary>
+/// <summary>Holds a worker's requests or replies, and then either delivers them or drops the connections.</summary>
 internal sealed class CutNetwork : CampaignFault
 {
     private readonly Action<TcpProxy> _hold, _pass;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>Somebody deletes a lock's key. The lease of a session is spared, because its holder may not learn of that for 20 minutes.</summary>
+/// <summary>Deletes the key of a lock. Session leases are skipped, because their holder might not detect the deletion for 20 minutes.</summary>
 internal sealed class DeletedLock : CampaignFault
 {
     public override string Name => "DEL of a lock";

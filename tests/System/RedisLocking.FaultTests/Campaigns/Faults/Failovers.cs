@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The primary dies, and Sentinels promote a replica, which may not have heard of the last grants.</summary>
+/// <summary>Kills the primary. The Sentinels promote a replica, which might not have the latest acquisitions.</summary>
 internal sealed class SentinelFailover(RedisWithSentinels redis) : CampaignFault
 {
     public override string Name => "failover by Sentinels";
@@ -18,7 +18,7 @@ internal sealed class SentinelFailover(RedisWithSentinels redis) : CampaignFault
     }
 }
 
-/// <summary>A Sentinel promotes a replica while the primary still answers.</summary>
+/// <summary>Makes a Sentinel promote a replica while the primary is still responding.</summary>
 internal sealed class SentinelSwitchOver(RedisWithSentinels redis) : CampaignFault
 {
     public override string Name => "switch-over by a Sentinel";
@@ -29,12 +29,12 @@ internal sealed class SentinelSwitchOver(RedisWithSentinels redis) : CampaignFau
     {
         var former = redis.Primary;
         await redis.SwitchOverAsync();
-        await Eventually.BecomesTrueAsync(() => former.IsAsync("slave"), "the former primary follows");
+        await Eventually.BecomesTrueAsync(() => former.IsAsync("slave"), "the previous primary is a replica");
         return former.Endpoint;
     }
 }
 
-/// <summary>A primary of a Cluster dies and its replica takes its slots; it comes back as the replica.</summary>
+/// <summary>Kills a cluster primary, waits until its replica takes over, and restarts it as the replica.</summary>
 internal sealed class ClusterFailover(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "failover in the Cluster";
@@ -48,14 +48,14 @@ internal sealed class ClusterFailover(RedisCluster cluster) : CampaignFault
         var primary = await cluster.PrimaryOfAsync(random.Next(RedisCluster.Slots));
         await cluster.FailoverAsync(primary);
         await primary.RestartAsync();
-        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the former primary follows");
+        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the previous primary is a replica");
         return primary.Endpoint;
     }
 }
 
 /// <summary>
-/// The primary of a lock dies after its replica has heard nothing for a while. The replica takes over at once, while the leases that it
-/// does not know are still valid. An ordinary failover takes longer than the TTL of a campaign.
+/// Interrupts replication and then kills the primary of a lock. The replica takes over immediately, while the leases that it's missing are still
+/// valid. A regular failover would take longer than the campaign's TTL.
 /// </summary>
 internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
 {
@@ -76,12 +76,12 @@ internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
         await cluster.FailoverAsync(primary, atOnce: true);
         await replica.CliAsync("CONFIG", "SET", "masterauth", "");
         await primary.RestartAsync();
-        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the former primary follows");
+        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the previous primary is a replica");
         return primary.Endpoint;
     }
 }
 
-/// <summary>A primary of a Cluster and its replica change places in agreement, so that no write is lost.</summary>
+/// <summary>Swaps a cluster primary with its replica in a coordinated failover, which loses no writes.</summary>
 internal sealed class ClusterSwitchOver(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "switch-over in the Cluster";
@@ -90,19 +90,20 @@ internal sealed class ClusterSwitchOver(RedisCluster cluster) : CampaignFault
     {
         var primary = await cluster.PrimaryOfAsync(random.Next(RedisCluster.Slots));
         await cluster.SwitchOverAsync(primary);
-        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the former primary follows");
+        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the previous primary is a replica");
         return primary.Endpoint;
     }
 }
 
-/// <summary>The slot of a lock moves to another primary, with the lock in it.</summary>
+/// <summary>Migrates the slot that contains a lock to another primary.</summary>
 internal sealed class MovedSlot(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "moved slot";
 
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
-        var (name, other) = (Arena.LockNames[random.Next(Arena.LockNames.Length)], random.Next(2));
+        var name = Arena.LockNames[random.Next(Arena.LockNames.Length)];
+        var other = random.Next(2);
         var slot = await cluster.SlotOfAsync(name);
         var from = await cluster.PrimaryOfAsync(slot);
         var others = (await arena.Servers.PrimariesAsync()).Where(node => node != from).ToList();

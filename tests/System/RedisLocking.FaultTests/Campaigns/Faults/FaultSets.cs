@@ -1,16 +1,16 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>What befalls which topology.</summary>
+/// <summary>Defines the faults that apply to each topology.</summary>
 internal static class FaultSets
 {
-    /// <summary>What happens to processes, whatever Redis they use.</summary>
+    /// <summary>Gets the faults that affect worker processes on any topology.</summary>
     public static IReadOnlyList<CampaignFault> OfProcesses { get; } =
     [
         PausedWorker.Holder, PausedWorker.Waiter, new BlockedThreadPool(), new KilledWorker(),
         BadApplicationCode.Slow, BadApplicationCode.Blocked, BadApplicationCode.Throwing,
     ];
 
-    /// <summary>What happens to the connections of a process, wherever they go through proxies.</summary>
+    /// <summary>Gets the faults that affect a worker's connections on topologies that use proxies.</summary>
     public static IReadOnlyList<CampaignFault> OfConnections { get; } =
     [
         BadApplicationCode.Slow.InPartition(), BadApplicationCode.Blocked.InPartition(), BadApplicationCode.Throwing.InPartition(),
@@ -18,10 +18,10 @@ internal static class FaultSets
         new ClosedProvider(), ManyTtls.OnSlowNetwork,
     ];
 
-    /// <summary>The part of <see cref="OfConnections"/> that needs no proxy, for the topologies without one.</summary>
+    /// <summary>Gets the counterparts of the <see cref="OfConnections"/> faults that don't require a proxy.</summary>
     public static IReadOnlyList<CampaignFault> WithoutProxies { get; } = [new ClosedProvider(), ManyTtls.OnFastNetwork];
 
-    /// <summary>What is played over replicas, too.</summary>
+    /// <summary>Gets the faults that also apply to topologies with replicas.</summary>
     public static IReadOnlyList<CampaignFault> OverSeveralServers { get; } =
     [
         .. OfProcesses,
@@ -30,7 +30,7 @@ internal static class FaultSets
         new BacklogAndFlush(),
     ];
 
-    /// <summary>And what can be played over one server with a network before it; a restart comes on top.</summary>
+    /// <summary>Gets the faults for a single server behind a proxy. Each topology adds its own restart fault.</summary>
     public static IReadOnlyList<CampaignFault> OverOneServer { get; } =
     [
         .. OverSeveralServers, .. OfConnections,

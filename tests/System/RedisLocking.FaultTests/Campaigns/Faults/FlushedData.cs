@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>All keys are deleted, the counters too.</summary>
+/// <summary>Deletes all keys, including the fencing token counters.</summary>
 internal sealed class FlushedData : CampaignFault
 {
     public override string Name => "FLUSHALL";

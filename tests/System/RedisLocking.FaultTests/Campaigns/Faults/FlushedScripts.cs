@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The servers forget all scripts.</summary>
+/// <summary>Flushes the script cache on every primary.</summary>
 internal sealed class FlushedScripts : CampaignFault
 {
     public override string Name => "SCRIPT FLUSH";

@@ -3,14 +3,14 @@ using RedisLocking.FaultTests.Campaigns.Servers;
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
 /// <summary>
-/// A server is promoted that knows a worker's session, but not its newest lock. The worker keeps that lock until it is told of the loss, and
-/// another worker takes it when the hold-off ends.
+/// Promotes a server that has a worker's session but not its latest lock. The worker holds that lock until it's notified of the loss, and another
+/// worker acquires it when the hold-off expires.
 /// </summary>
 internal sealed class ForgetfulPromotion(string name, GuardedPair pair, Func<Task> promote) : CampaignFault
 {
     private const string Forgotten = "forgotten";
 
-    // Well below the TTL, because the session expires on a replica that is cut off.
+    // This must be well below the TTL, because the session expires on the disconnected replica.
     private static readonly TimeSpan ToGetTheLock = TimeSpan.FromMilliseconds(400);
 
     public override string Name => name;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The servers have reached their <c>maxmemory</c> for a while.</summary>
+/// <summary>Temporarily lowers <c>maxmemory</c> below the memory usage of the servers.</summary>
 internal sealed class FullMemory : CampaignFault
 {
     public override string Name => "maxmemory";
@@ -14,7 +14,7 @@ internal sealed class FullMemory : CampaignFault
         return "redis";
     }
 
-    // Less than a server uses that has nothing to do.
+    // Sets the limit on every primary. The fault uses a limit that even an idle server exceeds.
     private static async Task SetAsync(Arena arena, string limit)
     {
         foreach (var primary in await arena.Servers.PrimariesAsync())

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker that stands still is sent more messages than its server keeps for it, which then closes its subscription.</summary>
+/// <summary>Publishes messages to a paused worker until its output buffer overflows and the server closes its subscription.</summary>
 internal sealed class FullOutputBuffer : CampaignFault
 {
     private const int MostMessages = 100;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The servers close all connections of one sort (CLIENT KILL).</summary>
+/// <summary>Closes all connections of one type by using CLIENT KILL.</summary>
 internal sealed class KilledConnections : CampaignFault
 {
     private readonly string _type;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A process is killed, whatever it is at, and another one started.</summary>
+/// <summary>Kills a worker at an arbitrary point and starts a replacement.</summary>
 internal sealed class KilledWorker : CampaignFault
 {
     public override string Name => "killed worker";

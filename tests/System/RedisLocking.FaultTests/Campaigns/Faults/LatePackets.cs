@@ -2,7 +2,7 @@ using RedisLocking.FaultTests.Campaigns.Workers;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker's connections break while requests are on their way. Redis gets these requests after it has answered later ones.</summary>
+/// <summary>Disconnects a worker while requests are in flight. Redis receives those requests after it has replied to later ones.</summary>
 internal sealed class LatePacketsAfterCut : ProbedFault
 {
     public override string Name => "late packets after a cut";
@@ -19,14 +19,14 @@ internal sealed class LatePacketsAfterCut : ProbedFault
 }
 
 /// <summary>
-/// The requests of one connection after the other are late, while the worker's other connections work. So the two copies of a renewal arrive
-/// far apart. A partition follows, because a lease that a late copy has shortened does harm only if it is not renewed.
+/// Delays the requests of one connection at a time while the worker's other connections work, so the two copies of a hedged renewal arrive far apart.
+/// A partition follows, because a lease that a late copy has shortened is a problem only if it isn't renewed.
 /// </summary>
 internal sealed class LatePacketsOnOneConnection : ProbedFault
 {
     private const int Rounds = 3;
 
-    // The spare client repeats a renewal that has no answer after 50 ms.
+    // The spare client resends a renewal that has no reply after 50 ms.
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(70);
 
     public override string Name => "late packets on one connection";

@@ -1,11 +1,11 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker holds hundreds of leases, each with its own TTL. Nothing fails, so no lease may be lost.</summary>
+/// <summary>Makes a worker hold hundreds of leases with different TTLs. Nothing fails, so no lease can be lost.</summary>
 internal sealed class ManyTtls(string name) : CampaignFault
 {
     public static ManyTtls OnSlowNetwork { get; } = new("many TTLs on a slow network");
 
-    /// <summary>For workers without proxies, whose replies cannot be delayed.</summary>
+    /// <summary>Gets the variant for workers without proxies, whose replies can't be delayed.</summary>
     public static ManyTtls OnFastNetwork { get; } = new("many TTLs");
 
     public override string Name => name;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>As many servers of a quorum as may be missing are stopped for a while, or killed and started again with nothing.</summary>
+/// <summary>Temporarily pauses the largest possible minority of a quorum, or kills and restarts those servers without their data.</summary>
 internal sealed class MinorityDown : CampaignFault
 {
     private readonly bool _killed;

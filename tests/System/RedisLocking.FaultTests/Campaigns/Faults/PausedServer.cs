@@ -1,7 +1,7 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A server stands still: connections stay open, nothing is answered.</summary>
-/// <param name="longest">How long at most; where replicas wait for their chance, too short for one.</param>
+/// <summary>Pauses a server. Connections remain open, but receive no replies.</summary>
+/// <param name="longest">The maximum duration. On topologies with replicas, it must be too short to trigger a failover.</param>
 internal sealed class PausedServer(TimeSpan longest) : CampaignFault
 {
     public override string Name => "stopped server";

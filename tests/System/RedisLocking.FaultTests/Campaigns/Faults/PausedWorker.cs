@@ -2,7 +2,7 @@ using RedisLocking.FaultTests.Campaigns.Workers;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A process stands still while it holds, or while it waits: for less than its TTL, or for more.</summary>
+/// <summary>Pauses a worker that holds or waits for a lock, for less or more than the TTL.</summary>
 internal sealed class PausedWorker : CampaignFault
 {
     private static readonly TimeSpan ToFindOne = TimeSpan.FromSeconds(1);

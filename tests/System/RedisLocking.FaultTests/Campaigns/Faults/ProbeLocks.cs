@@ -3,16 +3,16 @@ using RedisLocking.FaultTests.Histories;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The locks that one worker takes for one fault. Their names have a common prefix.</summary>
+/// <summary>Tracks the locks that one worker acquires during one fault. Their names share a prefix.</summary>
 internal static class ProbeLocks
 {
-    // Several times the 5 s between two sweeps.
+    // This allows for multiple sweeps, which run every 5 seconds.
     private static readonly TimeSpan UntilSwept = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
 
     public static string NewPrefix(Random random) => FormattableString.Invariant($"{CampaignRules.ProbePrefix}{random.Next()}-");
 
-    /// <summary>Waits until the worker's calls for these locks have ended and Redis has none of them. Records it if that does not happen.</summary>
+    /// <summary>Waits until the worker's calls for these locks have completed and none of the locks remain in Redis. Records a failure on timeout.</summary>
     public static async Task FindStuckAsync(Arena arena, CampaignWorker worker, string prefix)
     {
         for (var began = Clock.Now; !worker.HasEnded;)

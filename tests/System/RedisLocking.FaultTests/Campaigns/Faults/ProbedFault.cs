@@ -4,8 +4,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
 /// <summary>
-/// A fault of one worker that could leave locks without a holder. Meanwhile the worker probes: it takes and releases locks with a long TTL that
-/// no other caller wants. They must be gone from Redis before the next fault, which could delete them or kill the worker.
+/// Represents a worker fault that could leave orphaned locks. During the fault, the worker acquires and releases uncontended probe locks with a long
+/// TTL. Those locks must be gone from Redis before the next fault, which could delete them or kill the worker.
 /// </summary>
 internal abstract class ProbedFault : CampaignFault
 {
@@ -19,7 +19,7 @@ internal abstract class ProbedFault : CampaignFault
         var worker = arena.Workers[random.Next(arena.Workers.Count)];
         var prefix = ProbeLocks.NewPrefix(random);
 
-        // The topologies without proxies have replicas. There a failover may lose a release, which keeps the lock for its TTL.
+        // Skip probes on topologies without proxies. They have replicas, so a failover can lose a release and leave the lock held for its TTL.
         var probes = worker.Access.Networks.Count > 0;
         if (probes)
             await worker.TellAsync($"probe {prefix}");
@@ -30,10 +30,10 @@ internal abstract class ProbedFault : CampaignFault
         return worker.Name;
     }
 
-    /// <summary>Plays the fault and heals the network. The worker is healed afterwards.</summary>
+    /// <summary>Injects the fault and then restores the network. The caller restores the worker afterward.</summary>
     protected abstract Task HappenToAsync(CampaignWorker worker, Random random);
 
-    /// <summary>Tells the worker to keep its leases, and gives it a moment to get one.</summary>
+    /// <summary>Makes the worker hold its leases until they're lost, and waits briefly for it to acquire one.</summary>
     protected static async Task KeepLeasesAsync(CampaignWorker worker)
     {
         await worker.TellAsync("stay");
@@ -43,7 +43,7 @@ internal abstract class ProbedFault : CampaignFault
         while (!worker.Holds && Clock.Now - began < ToGetALock);
     }
 
-    /// <summary>Holds back all requests of the worker, also those to a whole quorum, so that its leases are lost.</summary>
+    /// <summary>Holds all of the worker's requests, to every server of a quorum, so that its leases are lost.</summary>
     protected static async Task PartitionAsync(CampaignWorker worker, TimeSpan length)
     {
         foreach (var network in worker.Access.Networks)
@@ -53,7 +53,7 @@ internal abstract class ProbedFault : CampaignFault
             network.PassRequests();
     }
 
-    /// <summary>The worker's open connections. Of a quorum, those to a minority or to all servers.</summary>
+    /// <summary>Returns the worker's open connections. For a quorum, returns the connections to either a minority or all of the servers.</summary>
     protected static List<OpenConnection> ConnectionsOf(CampaignWorker worker, Random random) =>
         [.. (random.Next(2) == 0 ? worker.Access.Networks : worker.Access.SomeNetworks(random)).SelectMany(network => network.OpenConnections())];
 }

@@ -1,13 +1,13 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The server is killed and started again.</summary>
+/// <summary>Kills and restarts the servers.</summary>
 internal sealed class RestartedServer : CampaignFault
 {
     private readonly bool _keepsItsData;
 
     private RestartedServer(bool keepsItsData) => _keepsItsData = keepsItsData;
 
-    /// <summary>Of a server that writes what it is told before it answers.</summary>
+    /// <summary>Gets the variant for a server that persists each write before it replies.</summary>
     public static RestartedServer WithData { get; } = new(keepsItsData: true);
 
     public static RestartedServer WithoutData { get; } = new(keepsItsData: false);

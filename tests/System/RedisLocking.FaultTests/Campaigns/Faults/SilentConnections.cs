@@ -2,7 +2,10 @@ using RedisLocking.FaultTests.Campaigns.Workers;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker's open connections go silent without an error, while new ones work. A provider then replaces its own client.</summary>
+/// <summary>
+/// Makes a worker's open connections unresponsive without an error, while new connections work. The provider then replaces its library-managed
+/// client.
+/// </summary>
 internal sealed class SilentConnections : ProbedFault
 {
     private readonly bool _requestsArrive;
@@ -11,7 +14,7 @@ internal sealed class SilentConnections : ProbedFault
 
     public static SilentConnections BothWays { get; } = new(requestsArrive: false);
 
-    /// <summary>Redis runs the calls, and the worker does not learn of it.</summary>
+    /// <summary>Gets the variant in which Redis runs the calls, but the worker receives no replies.</summary>
     public static SilentConnections ToWorker { get; } = new(requestsArrive: true);
 
     public override string Name => _requestsArrive ? "silent connections to a worker" : "silent connections both ways";

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker's bytes take long, to the server or back.</summary>
+/// <summary>Delays a worker's traffic in one direction.</summary>
 internal sealed class SlowNetwork : CampaignFault
 {
     public override string Name => "slow network";

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>The counters of tokens are deleted; or hold, until somebody deletes them, what is no number.</summary>
+/// <summary>Deletes the fencing token counters, or first replaces them temporarily with a non-numeric value.</summary>
 internal sealed class SpoiltCounter : CampaignFault
 {
     private readonly bool _isGarbage;

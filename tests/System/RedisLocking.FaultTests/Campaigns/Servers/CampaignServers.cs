@@ -4,33 +4,33 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Servers;
 
-/// <summary>The Redis of a campaign.</summary>
+/// <summary>Represents the Redis topology of a campaign.</summary>
 internal abstract class CampaignServers : IAsyncDisposable
 {
-    /// <summary>All that hold data, replicas too.</summary>
+    /// <summary>Gets all servers that store data, including replicas.</summary>
     public abstract IReadOnlyList<RedisServer> All { get; }
 
-    /// <summary>What can befall it.</summary>
+    /// <summary>Gets the faults that apply to this topology.</summary>
     public abstract IReadOnlyList<CampaignFault> Faults { get; }
 
-    /// <summary>Whether a server that lost its data grants nothing for as long as a lease lasts.</summary>
+    /// <summary>Gets a value indicating whether a server that has lost its data grants no locks for one lease TTL.</summary>
     public virtual bool AreHeldOff => false;
 
-    /// <summary>How far a counter of tokens may be ahead of its server's clock. The scripts keep it within about 2.5 ms.</summary>
+    /// <summary>Returns how far a fencing token counter can be ahead of its server's clock. The scripts keep it within about 2.5 ms.</summary>
     public virtual TimeSpan MostTokenLead(TimeSpan holdOff) => TimeSpan.FromMilliseconds(10);
 
-    /// <summary>How another worker reaches it.</summary>
+    /// <summary>Creates the connection settings and proxies for a new worker.</summary>
     public abstract WorkerAccess Connect();
 
-    /// <summary>Those that take writes now.</summary>
+    /// <summary>Returns the current primaries.</summary>
     public abstract Task<IReadOnlyList<RedisServer>> PrimariesAsync();
 
-    /// <summary>The one that has a key, if it is anywhere.</summary>
+    /// <summary>Returns the primary that is responsible for a key.</summary>
     public abstract Task<RedisServer> PrimaryOfAsync(string key);
 
     public abstract ValueTask DisposeAsync();
 
-    /// <summary>All keys that are now.</summary>
+    /// <summary>Returns all current keys.</summary>
     public async Task<IReadOnlyList<string>> KeysAsync()
     {
         var keys = new List<string>();
@@ -39,11 +39,11 @@ internal abstract class CampaignServers : IAsyncDisposable
         return keys;
     }
 
-    /// <summary>The names of the locks that are held in Redis now.</summary>
+    /// <summary>Returns the names of the locks that are currently held in Redis.</summary>
     public async Task<IEnumerable<string>> LockNamesAsync() =>
         (await KeysAsync()).Distinct().Select(key => key.Split('{', '}')).Where(parts => parts is ["locks:", _, ""]).Select(parts => parts[1]);
 
-    /// <summary>The channels of the locks to which somebody listens.</summary>
+    /// <summary>Returns the lock channels that have subscribers.</summary>
     public async Task<IReadOnlyList<string>> ChannelsAsync()
     {
         var channels = new List<string>();

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Servers;
 
-/// <summary>A Cluster of three primaries with a replica each.</summary>
+/// <summary>Runs a cluster of three primaries with one replica each.</summary>
 internal sealed class ClusterServers : CampaignServers
 {
     private readonly RedisCluster _cluster;
@@ -24,7 +24,9 @@ internal sealed class ClusterServers : CampaignServers
 
     public static async Task<CampaignServers> StartAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: false);
 
-    /// <summary>Its workers set <c>ReplicaAcks</c> and <c>RestartHoldOff</c>, so no fault of the servers may lead to two holders.</summary>
+    /// <summary>
+    /// Starts a cluster whose workers set <c>ReplicaAcks</c> and <c>RestartHoldOff</c>, so no server fault is allowed to produce two holders.
+    /// </summary>
     public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: true);
 
     public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = AreHeldOff, ReplicaAcks = AreHeldOff ? 1 : 0 };

@@ -4,7 +4,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Servers;
 
-/// <summary>A primary and its replica behind one name. The workers set <c>RestartHoldOff</c>, so a promotion may forget grants but not repeat them.</summary>
+/// <summary>
+/// Runs a primary and its replica behind one endpoint. The workers set <c>RestartHoldOff</c>, so a promotion can lose a lock but must not produce a
+/// second holder.
+/// </summary>
 internal sealed class GuardedPair : CampaignServers
 {
     private readonly RedisBehindOneName _redis;
@@ -36,10 +39,10 @@ internal sealed class GuardedPair : CampaignServers
         return servers;
     }
 
-    /// <summary>From now on, the replica misses all writes.</summary>
+    /// <summary>Stops replication, so that the replica misses all subsequent writes.</summary>
     public Task CutReplicaOffAsync() => _replica.CliAsync("REPLICAOF", "NO", "ONE");
 
-    /// <summary>Lets the server that the name does not lead to follow the primary again.</summary>
+    /// <summary>Makes the server that isn't behind the endpoint a replica of the primary again.</summary>
     public async Task RestoreReplicaAsync()
     {
         if (!_replica.IsRunning)
@@ -62,7 +65,7 @@ internal sealed class GuardedPair : CampaignServers
         _redis.Name.ServerPort = _primary.Port;
     }
 
-    // The primary copies the older data of the other server, and is promoted again. Requests wait meanwhile, so no client sees an error.
+    // Makes the primary copy the other server's older data, and then promotes it again. Requests are held meanwhile, so no client receives an error.
     private async Task FailbackAsync()
     {
         _redis.Name.HoldRequests();

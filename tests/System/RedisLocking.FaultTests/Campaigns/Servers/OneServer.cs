@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Servers;
 
-/// <summary>One server, each worker behind a network of its own that can be cut.</summary>
+/// <summary>Runs a single server, with a separate proxy for each worker.</summary>
 internal sealed class OneServer : CampaignServers
 {
     private readonly RedisServer _server;
@@ -24,15 +24,15 @@ internal sealed class OneServer : CampaignServers
 
     public override IReadOnlyList<CampaignFault> Faults { get; }
 
-    /// <summary>One that keeps nothing over a restart.</summary>
+    /// <summary>Starts a server that loses its data on restart.</summary>
     public static async Task<CampaignServers> InMemoryAsync() =>
         new OneServer(await RedisServer.StartAsync(), [.. FaultSets.OverOneServer, RestartedServer.WithoutData]);
 
-    /// <summary>The same, with scripts that are changed on their way.</summary>
+    /// <summary>Starts a non-persistent server whose proxies rewrite scripts.</summary>
     public static async Task<CampaignServers> InMemoryAsync(RequestRewriter rewriter) =>
         new OneServer(await RedisServer.StartAsync(), FaultSets.OverOneServer, rewriter: rewriter);
 
-    /// <summary>One whose every write is in its file before it is answered.</summary>
+    /// <summary>Starts a server that persists each write before it replies.</summary>
     public static async Task<CampaignServers> WithAofAsync() =>
         new OneServer(
             await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] }),
@@ -53,7 +53,7 @@ internal sealed class OneServer : CampaignServers
             tls.Server, [.. FaultSets.OverOneServer, RestartedServer.WithoutData], tls, tls.Port, ",ssl=true,sslHost=localhost", tls.Certificate.GetCertHashString());
     }
 
-    /// <summary>One whose users may speak on no channel, so that no grant is ever heard of by message.</summary>
+    /// <summary>Starts a server that denies access to all channels, so that handoff messages are never delivered.</summary>
     public static async Task<CampaignServers> WithoutChannelsAsync()
     {
         var server = await RedisServer.StartAsync();

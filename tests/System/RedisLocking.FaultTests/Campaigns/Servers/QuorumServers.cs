@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Servers;
 
-/// <summary>Five servers that know nothing of one another, to each of which every worker has a network of its own.</summary>
+/// <summary>Runs five independent servers. Each worker has a separate proxy for each server.</summary>
 internal sealed class QuorumServers : CampaignServers
 {
     private readonly RedisServer[] _servers;

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Servers;
 
-/// <summary>A primary with two replicas and three Sentinels.</summary>
+/// <summary>Runs a primary with two replicas and three Sentinels.</summary>
 internal sealed class ServersWithSentinels : CampaignServers
 {
     private readonly RedisWithSentinels _redis;

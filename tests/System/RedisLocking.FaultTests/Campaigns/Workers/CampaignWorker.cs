@@ -5,10 +5,10 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.FaultTests.Campaigns.Workers;
 
-/// <summary>A process of a campaign, and all that it said.</summary>
+/// <summary>Represents a campaign worker process and records its events.</summary>
 internal sealed class CampaignWorker : IAsyncDisposable
 {
-    // Longer than the longest wait and the patience of the checks, so that they name a wait that hangs.
+    // This exceeds the maximum wait plus the tolerance of the checks, so that the checks report a wait that hangs.
     private static readonly TimeSpan ToStop = TimeSpan.FromSeconds(50);
 
     private readonly WorkerProcess _process;
@@ -21,18 +21,20 @@ internal sealed class CampaignWorker : IAsyncDisposable
 
     private CampaignWorker(string name, WorkerProcess process, WorkerAccess access)
     {
-        (Name, _process, Access) = (name, process, access);
+        Name = name;
+        _process = process;
+        Access = access;
         _reading = Task.Run(ReadAsync);
     }
 
     public string Name { get; }
 
-    /// <summary>How it reaches Redis.</summary>
+    /// <summary>Gets the worker's connection settings and proxies.</summary>
     public WorkerAccess Access { get; }
 
     public bool HasEnded => _reading.IsCompleted;
 
-    /// <summary>Whether it holds a lock that others want, as far as it has said.</summary>
+    /// <summary>Gets a value indicating whether the worker has reported that it holds a lock other than a probe lock.</summary>
     public bool Holds
     {
         get
@@ -42,7 +44,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether it waits for an answer.</summary>
+    /// <summary>Gets a value indicating whether the worker has a pending acquire attempt.</summary>
     public bool Waits
     {
         get
@@ -76,20 +78,20 @@ internal sealed class CampaignWorker : IAsyncDisposable
             _process.Resume();
     }
 
-    /// <summary>Has its thread pool blocked for that long.</summary>
+    /// <summary>Blocks the worker's thread pool for the specified time.</summary>
     public Task StarveAsync(TimeSpan length) => TellAsync($"starve {Milliseconds(length)}");
 
-    /// <summary>Has it close its provider under load after the delay, and go on with a new one.</summary>
+    /// <summary>Makes the worker close its provider under load after the delay, and continue with a new one.</summary>
     public Task ReplaceProviderAsync(TimeSpan delay) => TellAsync($"replace {Milliseconds(delay)}");
 
-    /// <summary>Whether it holds this lock, as far as it has said.</summary>
+    /// <summary>Returns whether the worker has reported that it holds the specified lock.</summary>
     public bool HoldsLock(string name)
     {
         lock (_gate)
             return _holding.ContainsValue(name);
     }
 
-    /// <summary>Sends a command; see <c>Commands</c> of the worker.</summary>
+    /// <summary>Sends a command. See the worker's <c>Commands</c> class.</summary>
     public async Task TellAsync(string command)
     {
         Record(new Told(Clock.Now, Name, command));
@@ -99,11 +101,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
         }
         catch (IOException)
         {
-            // The process has crashed, which the reader records.
+            // The process has crashed. ReadAsync records the crash.
         }
     }
 
-    /// <summary>Whether all probes whose names have this prefix have ended.</summary>
+    /// <summary>Returns whether all probes with the specified name prefix have completed.</summary>
     public bool HasProbed(string prefix)
     {
         lock (_gate)
@@ -122,7 +124,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
             Add(one);
     }
 
-    /// <summary>Until now it lived; what it held, it holds no longer.</summary>
+    /// <summary>Kills the worker and records the time at which it stopped holding its locks.</summary>
     public async Task KillAsync()
     {
         _isEnding = true;
@@ -131,7 +133,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
         await _reading.WithPatience();
     }
 
-    /// <summary>Has it end what it began, and returns when it has ended.</summary>
+    /// <summary>Makes the worker finish its pending work, and waits until it exits.</summary>
     public async Task StopAsync()
     {
         _isEnding = true;
@@ -145,8 +147,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
         await _reading;
     }
 
-    /// <summary>All that it said, once it has ended.</summary>
-    public IEnumerable<HistoryEvent> Events() => [.. _events, new Ended(_ended ?? throw new InvalidOperationException($"{Name} has not ended."), Name)];
+    /// <summary>Returns all events of the worker. The worker must have exited.</summary>
+    public IEnumerable<HistoryEvent> Events() => [.. _events, new Ended(_ended ?? throw new InvalidOperationException($"{Name} has not exited."), Name)];
 
     public async ValueTask DisposeAsync()
     {

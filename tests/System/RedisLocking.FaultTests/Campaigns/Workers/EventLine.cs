@@ -3,13 +3,14 @@ using RedisLocking.FaultTests.Histories;
 
 namespace RedisLocking.FaultTests.Campaigns.Workers;
 
-/// <summary>Reads what a worker writes; see <c>EventLog</c> of the worker.</summary>
+/// <summary>Parses the event lines that the worker's <c>EventLog</c> writes.</summary>
 internal static class EventLine
 {
-    /// <summary>Whether it is all there: a process that is killed may have written half of its last one.</summary>
+    /// <summary>Returns whether a line is complete. A killed process might have written only part of its last line.</summary>
     public static bool IsWhole(string line) => line.EndsWith(" .", StringComparison.Ordinal);
 
-    /// <exception cref="InvalidDataException">The line is no event.</exception>
+    /// <summary>Parses one event line.</summary>
+    /// <exception cref="InvalidDataException">The line isn't a valid event.</exception>
     public static HistoryEvent Parse(string process, string line)
     {
         var words = line.Split(' ')[..^1];
@@ -30,7 +31,7 @@ internal static class EventLine
             ["closed", _, var began] => new Closed(at, process, Clock.At(Long(began))),
             ["probed", _, var prefix] => new Probed(at, process, prefix),
             ["failed", _, .. var why] => new Failed(at, process, string.Join(' ', why)),
-            _ => throw new InvalidDataException($"{process} said: {line}"),
+            _ => throw new InvalidDataException($"{process} wrote an unknown event: {line}"),
         };
     }
 
@@ -40,7 +41,7 @@ internal static class EventLine
         ["read"] => HeldAs.Reader,
         ["write"] => HeldAs.Writer,
         ["semaphore", var permits] => HeldAs.OnePermitOf(Number(permits)),
-        _ => throw new InvalidDataException($"'{kind}' is no kind of lock."),
+        _ => throw new InvalidDataException($"'{kind}' is not a valid lock type."),
     };
 
     private static ReleaseOutcome ReleaseOf(string word) => word switch

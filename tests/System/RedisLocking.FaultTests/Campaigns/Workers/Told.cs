@@ -2,13 +2,13 @@ using RedisLocking.FaultTests.Histories;
 
 namespace RedisLocking.FaultTests.Campaigns.Workers;
 
-/// <summary>A command was sent to a process. It shows the details of a fault in the history.</summary>
+/// <summary>Records that a command was sent to a process, so that the history shows the details of a fault.</summary>
 internal sealed record Told(TimeSpan At, string Process, string Command) : HistoryEvent(At, Process)
 {
-    protected override string Says => $"is told: {Command}";
+    protected override string Says => $"received command: {Command}";
 }
 
-/// <summary>The answer to a command that takes locks with this prefix: all its calls have ended.</summary>
+/// <summary>Records that all calls for the probe locks with the specified prefix have completed.</summary>
 internal sealed record Probed(TimeSpan At, string Process, string Prefix) : HistoryEvent(At, Process)
 {
     protected override string Says => $"has probed {Prefix}*";

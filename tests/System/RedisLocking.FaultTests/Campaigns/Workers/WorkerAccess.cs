@@ -2,19 +2,19 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Workers;
 
-/// <summary>How a worker reaches Redis.</summary>
-/// <param name="ConnectionString">What it connects to.</param>
-/// <param name="Trusted">The hash of the certificate that it trusts, with TLS.</param>
-/// <param name="Networks">What stands between the worker and each of its servers, if faults of the network are played.</param>
+/// <summary>Describes how a worker connects to Redis.</summary>
+/// <param name="ConnectionString">The connection string.</param>
+/// <param name="Trusted">The hash of the TLS certificate to trust, if any.</param>
+/// <param name="Networks">The proxy for each server, if network faults are injected.</param>
 internal sealed record WorkerAccess(string ConnectionString, string? Trusted = null, params IReadOnlyList<TcpProxy> Networks) : IAsyncDisposable
 {
-    /// <summary>Whether the worker sets <c>RestartHoldOff</c>.</summary>
+    /// <summary>Gets a value indicating whether the worker sets <c>RestartHoldOff</c>.</summary>
     public bool IsHeldOff { get; init; }
 
-    /// <summary>The worker's option of that name.</summary>
+    /// <summary>Gets the value of the worker's <c>ReplicaAcks</c> option.</summary>
     public int ReplicaAcks { get; init; }
 
-    /// <summary>To one server, or to as many of several as may be missing.</summary>
+    /// <summary>Returns the proxy of a single server, or the proxies of a random largest minority of a quorum.</summary>
     public IReadOnlyList<TcpProxy> SomeNetworks(Random random)
     {
         var networks = Networks.ToArray();
@@ -22,7 +22,7 @@ internal sealed record WorkerAccess(string ConnectionString, string? Trusted = n
         return networks[..Math.Max(1, (networks.Length - 1) / 2)];
     }
 
-    /// <summary>Lets the replies of all servers take that long.</summary>
+    /// <summary>Delays the replies of all servers by the specified time.</summary>
     public void DelayReplies(TimeSpan delay)
     {
         foreach (var network in Networks)

@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>
-/// Of what excludes each other, one is held at a time. Where a fault's window allows two, one of them must be through at its end, and
-/// their tokens must tell them apart: the later grant has the greater one.
+/// Checks that conflicting leases don't overlap. An overlap is allowed only within a fault window, and only if the later acquisition has the greater
+/// fencing token.
 /// </summary>
 internal sealed class ExclusionCheck(IReadOnlyList<Window> windows) : IHistoryCheck, IDocumentedDoubleHolds
 {
@@ -38,7 +38,7 @@ internal sealed class ExclusionCheck(IReadOnlyList<Window> windows) : IHistoryCh
         if (earlier.Token == later.Token)
             return $"{both}, with one token for both";
 
-        // What was heard later may have been granted before the other; it was not if it had not even been asked for.
+        // A lease that was received later might have been granted first, but not if it was requested after the other lease was received.
         if (earlier.Token > later.Token && earlier.From <= later.Earliest)
             return $"{both}, and the later grant has the smaller token";
 

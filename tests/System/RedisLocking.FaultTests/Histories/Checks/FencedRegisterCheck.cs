@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>
-/// The register that compares tokens never goes back: a write that was sent when a greater token had been accepted is refused.
-/// What is unknown may have been accepted or not, so it neither proves anything nor is held against anybody.
+/// Checks that a fenced register rejects a write that was sent after a greater fencing token was accepted. Writes with an unknown outcome are
+/// ignored.
 /// </summary>
 internal sealed class FencedRegisterCheck : IHistoryCheck
 {

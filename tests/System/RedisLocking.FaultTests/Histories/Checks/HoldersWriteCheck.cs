@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>
-/// Who holds alone, from before a write until after its answer, is not refused by the register: that would say that somebody else was
-/// granted the lock meanwhile. In the window of a fault that may be so.
+/// Checks that the register accepts a write from a caller that holds an exclusive lease for the whole write. A rejection would mean that another
+/// caller acquired the lock, which is allowed only within a fault window.
 /// </summary>
 internal sealed class HoldersWriteCheck(IReadOnlyList<Window> windows) : IHistoryCheck
 {

@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>A check that met double holds which a fault explains.</summary>
+/// <summary>Represents a check that counts the overlapping holders that a documented fault explains.</summary>
 internal interface IDocumentedDoubleHolds
 {
-    /// <summary>How many, of the history that was looked at last.</summary>
+    /// <summary>Gets the number of such overlaps in the most recently checked history.</summary>
     int Documented { get; }
 }

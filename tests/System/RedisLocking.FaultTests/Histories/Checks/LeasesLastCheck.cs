@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>
-/// A long job keeps its lock. A busy machine can cost any lease, so a loss counts only while its witness is held: a much shorter lease of the same
-/// process, over the same network.
+/// Checks that long-running holders don't lose their leases. A busy machine can cause any lease to be lost, so a loss is a violation only while its
+/// witness, a much shorter lease of the same process on the same network, is still held.
 /// </summary>
 internal sealed class LeasesLastCheck : IHistoryCheck
 {

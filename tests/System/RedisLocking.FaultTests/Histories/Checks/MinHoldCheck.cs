@@ -1,12 +1,12 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>
-/// A released lock stays taken for its <c>MinHold</c>, unless a fault lets Redis lose it. The time counts from the ask, because the moment of the
-/// grant is not known.
+/// Checks that a released lock remains unavailable for its <c>MinHold</c>, unless a fault causes Redis to lose it. The time is measured from the
+/// request, because the exact time of the acquisition is unknown.
 /// </summary>
 internal sealed class MinHoldCheck(IReadOnlyList<Window> windows) : IHistoryCheck
 {
-    // Redis counts whole milliseconds, on another clock.
+    // Redis uses a different clock with a resolution of one millisecond.
     private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(5);
 
     public string Name => "a released lock stays taken for its MinHold";
@@ -29,7 +29,7 @@ internal sealed class MinHoldCheck(IReadOnlyList<Window> windows) : IHistoryChec
         }
     }
 
-    // A lost lease keeps no lock, and neither does a release that has not arrived.
+    // MinHold applies only if the release succeeded and the lease wasn't lost.
     private static bool WasReleased(Lease lease) =>
         lease.Events.Any(one => one is Released { Outcome: ReleaseOutcome.Ours })
         && lease.Events.Any(one => one is Releasing)

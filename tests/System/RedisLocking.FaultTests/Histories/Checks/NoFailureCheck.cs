@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>No process crashes, hangs or gets an undocumented exception.</summary>
+/// <summary>Checks that no process crashes, hangs, or receives an undocumented exception.</summary>
 internal sealed class NoFailureCheck : IHistoryCheck
 {
     public string Name => "no process fails";
@@ -8,7 +8,7 @@ internal sealed class NoFailureCheck : IHistoryCheck
     public IEnumerable<Violation> Find(History history) =>
         history.Events.OfType<Failed>().Select(failed => Violation.Of(this, history, $"{failed.Process} failed: {failed.Why}", [.. OldestOpenAsk(history, failed), failed]));
 
-    // If a call hangs, it is this one.
+    // Returns the oldest incomplete attempt of the process, which is the likely cause of a hang.
     private static IReadOnlyList<HistoryEvent> OldestOpenAsk(History history, Failed failed) =>
         history.Asks
             .Where(story => story[0].Process == failed.Process && !story.Any(one => one is Refused or Unavailable or Released))

@@ -1,9 +1,9 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>A lock without a holder does not stay in Redis, and is not reported as held.</summary>
+/// <summary>Checks that a lock without a holder doesn't remain in Redis and isn't reported as held.</summary>
 internal sealed class NoStuckLockCheck(TimeSpan patience) : IHistoryCheck
 {
-    // DisposeAsync gives up on grants without a holder after this time, and on releases later.
+    // After this time, DisposeAsync stops waiting for acquisitions that have no holder. It stops waiting for releases later.
     private static readonly TimeSpan ClosingMayGiveUp = TimeSpan.FromSeconds(1);
 
     public string Name => "no lock is stuck";
@@ -29,7 +29,7 @@ internal sealed class NoStuckLockCheck(TimeSpan patience) : IHistoryCheck
         }
     }
 
-    // A process that renews a hold without a lease keeps the lock beyond any TTL.
+    // Detects a process that keeps renewing a lock entry without a lease, which makes the lock outlive any TTL.
     private HistoryEvent[]? FindLongRefusal(IEnumerable<IReadOnlyList<HistoryEvent>> stories)
     {
         IReadOnlyList<HistoryEvent>? first = null;

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>When all that was held is over, nothing stands in Redis but the counters of tokens.</summary>
+/// <summary>Checks that only the fencing token counters remain in Redis after all leases are released or expired.</summary>
 internal sealed class NothingLeftCheck(IReadOnlyList<string> keys, string prefix) : IHistoryCheck
 {
     public string Name => "nothing is left in Redis";
@@ -10,7 +10,7 @@ internal sealed class NothingLeftCheck(IReadOnlyList<string> keys, string prefix
         where key != $"{prefix}:token" && !key.StartsWith($"{prefix}:token:{{", StringComparison.Ordinal)
         select Violation.Of(this, history, $"{key} was left", LastOf(history, key));
 
-    // The events of the lock that the key belongs to say who left it.
+    // Returns the events of the last lease on the key's lock, which identify the process that left the key.
     private IEnumerable<HistoryEvent> LastOf(History history, string key)
     {
         var last = history.ByLock.Where(leases => key.StartsWith($"{prefix}:{{{leases.Key}}}", StringComparison.Ordinal)).SelectMany(leases => leases).LastOrDefault();

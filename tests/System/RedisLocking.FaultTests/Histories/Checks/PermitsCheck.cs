@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>Never are more permits of a semaphore held than it has, unless a fault's window allows it.</summary>
+/// <summary>Checks that a semaphore never has more holders than permits, except within a fault window.</summary>
 internal sealed class PermitsCheck(IReadOnlyList<Window> windows) : IHistoryCheck, IDocumentedDoubleHolds
 {
     public string Name => "permits never above n";
@@ -18,7 +18,7 @@ internal sealed class PermitsCheck(IReadOnlyList<Window> windows) : IHistoryChec
                 held.RemoveAll(before => before.Until <= newest.From);
                 held.Add(newest);
 
-                // Those who ask may differ about the size for a while: the one that admits most of those who hold counts.
+                // Callers can temporarily disagree about the permit count. Use the largest count among the current holders.
                 var tooMany = held.Count - held.Max(lease => lease.As.AtOnce);
                 if (tooMany <= 0)
                     continue;

@@ -1,8 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>
-/// A lock's tokens rise in the order of its grants. The order is certain where one was asked for after the other had arrived; and
-/// of those that exclude each other, where one was held after the other, outside of the windows in which two can be granted.
+/// Checks that the fencing tokens of a lock increase in acquisition order. The order is known if one lease was requested after the other was
+/// received. For conflicting leases, it's also known if one was held after the other outside a fault window.
 /// </summary>
 internal sealed class RisingTokensCheck(IReadOnlyList<Window> windows) : IHistoryCheck
 {
@@ -20,7 +20,7 @@ internal sealed class RisingTokensCheck(IReadOnlyList<Window> windows) : IHistor
         }
     }
 
-    // Comparing with the greatest token of all that had arrived is comparing with each of them.
+    // It's sufficient to compare each lease with the greatest fencing token that had been received before it was requested.
     private static IEnumerable<(Lease Earlier, Lease Later)> Asked(IEnumerable<Lease> leases)
     {
         var arriving = new Queue<Lease>(leases);

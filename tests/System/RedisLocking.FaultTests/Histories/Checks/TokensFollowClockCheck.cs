@@ -1,6 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>A counter of tokens stays close to the clock of its server. Otherwise tokens would fall when the server loses its data.</summary>
+/// <summary>
+/// Checks that each fencing token counter stays close to its server's clock. Otherwise, tokens would decrease when the server loses its data.
+/// </summary>
 internal sealed class TokensFollowClockCheck(TimeSpan mostLead) : IHistoryCheck
 {
     public string Name => "tokens follow the clock";

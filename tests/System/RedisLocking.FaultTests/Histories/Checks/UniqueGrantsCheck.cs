@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>Two grants never share a lease id; and of one lock, never a token. Tokens of different locks have nothing to do with each other.</summary>
+/// <summary>Checks that lease IDs are unique, and that fencing tokens are unique per lock. Tokens of different locks are unrelated.</summary>
 internal sealed class UniqueGrantsCheck : IHistoryCheck
 {
     public string Name => "each grant has its own token and id";

@@ -1,6 +1,8 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
-/// <summary>Every ask ends, soon after the longest wait it was ready for. A process that ended, or was stopped meanwhile, cannot answer.</summary>
+/// <summary>
+/// Checks that every acquire attempt completes soon after its wait time. Time during which the process was paused or had exited isn't counted.
+/// </summary>
 internal sealed class WaitsEndCheck(TimeSpan patience) : IHistoryCheck
 {
     public string Name => "every wait ends";
