@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests;
 
-/// <summary>The files of this repository. Every path is relative to its root, with forward slashes.</summary>
+/// <summary>Provides access to the repository's files. Paths are relative to the root and use forward slashes.</summary>
 internal static class RepositoryFiles
 {
     public static string Root => RepositoryRoot.Path;
@@ -11,7 +11,7 @@ internal static class RepositoryFiles
 
     public static string Read(string path) => File.ReadAllText(FullPath(path));
 
-    /// <summary>The files under a folder, sorted, without what a build or npm wrote. A folder that does not exist has none.</summary>
+    /// <summary>Returns the sorted files under a folder, excluding build and npm output. Returns an empty list if the folder doesn't exist.</summary>
     public static IReadOnlyList<string> Find(string folder, string pattern)
     {
         if (!Directory.Exists(FullPath(folder)))

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Repository.Tests;
 
-/// <summary>What this process can load (the framework, the packages, our own assemblies), as references for the compiler.</summary>
+/// <summary>Provides compiler references for the framework, package, and product assemblies that this process can load.</summary>
 internal static class RuntimeReferences
 {
     public static IReadOnlyDictionary<string, MetadataReference> ByName { get; } =

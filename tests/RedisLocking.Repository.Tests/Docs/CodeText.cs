@@ -2,7 +2,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 
 internal static class CodeText
 {
-    /// <summary>The lines without the indentation that all of them share, without blanks at their ends.</summary>
+    /// <summary>Removes the common indentation and trailing whitespace from the lines.</summary>
     public static string Outdent(IEnumerable<string> lines)
     {
         var trimmed = lines.Select(line => line.TrimEnd()).ToList();

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>A block of C# in a document, and the region that the comment on the line above it names, if there is one.</summary>
+/// <summary>Represents a C# block in a document, and the region that the preceding snippet comment refers to, if any.</summary>
 internal sealed partial record DocumentCode(string Place, string? Region, string Text)
 {
     public static IReadOnlyList<DocumentCode> Find(string path, string markdown)
@@ -15,7 +15,7 @@ internal sealed partial record DocumentCode(string Place, string? Region, string
                 continue;
             var close = Array.FindIndex(lines, open + 1, line => line.Trim() == "```");
             if (close < 0)
-                throw new FormatException($"{path}:{open + 1}: this code has no end.");
+                throw new FormatException($"{path}:{open + 1}: the code block is not closed.");
             if (CSharp().IsMatch(lines[open]))
                 found.Add(new($"{path}:{open + 1}", NameAbove(lines, open), CodeText.Outdent(lines[(open + 1)..close])));
             open = close;

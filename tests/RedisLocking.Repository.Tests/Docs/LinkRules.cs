@@ -2,7 +2,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 
 internal static class LinkRules
 {
-    /// <summary>One sentence for each link that leads nowhere. Links out of the repository are not followed.</summary>
+    /// <summary>Returns a message for each broken link. External links aren't checked.</summary>
     public static IReadOnlyList<string> FindViolations(IReadOnlyList<MarkdownPage> pages, Func<string, bool> exists)
     {
         var byPath = pages.ToDictionary(page => page.Path, StringComparer.Ordinal);
@@ -32,7 +32,7 @@ internal static class LinkRules
             if (part != "..")
                 parts.Push(part);
             else if (!parts.TryPop(out _))
-                return relative; // Above the root: there is nothing.
+                return relative; // The path is outside the repository.
         }
 
         return string.Join('/', parts.Reverse());

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>Every link of the documents leads to a file, and to a heading in it.</summary>
+/// <summary>Verifies that every link in the documents refers to an existing file and heading.</summary>
 [Tier.Unit]
 public sealed partial class LinkTests
 {

@@ -2,17 +2,17 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>The headings and links of a document. Code is not looked at.</summary>
+/// <summary>Represents the headings and links of a document, excluding those in code.</summary>
 internal sealed partial class MarkdownPage
 {
     private MarkdownPage(string path, IReadOnlySet<string> anchors, IReadOnlyList<string> links) => (Path, Anchors, Links) = (path, anchors, links);
 
     public string Path { get; }
 
-    /// <summary>What can stand behind <c>#</c> in a link to this page.</summary>
+    /// <summary>Gets the anchors that can follow <c>#</c> in a link to this page.</summary>
     public IReadOnlySet<string> Anchors { get; }
 
-    /// <summary>The targets of all links and pictures, as they are written.</summary>
+    /// <summary>Gets the targets of all links and images, as written.</summary>
     public IReadOnlyList<string> Links { get; }
 
     public static MarkdownPage Read(string path) => Parse(path, RepositoryFiles.Read(path));
@@ -31,7 +31,7 @@ internal sealed partial class MarkdownPage
         return new(path, anchors, [.. Link().Matches(InlineCode().Replace(text, "")).Select(match => match.Groups["target"].Value)]);
     }
 
-    // As GitHub does it: letters, digits, hyphens and underscores stay, and a space becomes a hyphen.
+    // Creates an anchor as GitHub does: letters, digits, hyphens, and underscores are preserved, and spaces become hyphens.
     private static string AnchorOf(string heading) =>
         string.Concat(LinkText().Replace(heading, "${text}").ToLowerInvariant()
             .Where(character => char.IsLetterOrDigit(character) || character is ' ' or '-' or '_')

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>A table of a document: its header and its rows, cell by cell.</summary>
+/// <summary>Represents the header and rows of a Markdown table.</summary>
 internal sealed partial record MarkdownTable(string Path, IReadOnlyList<string> Header, IReadOnlyList<IReadOnlyList<string>> Rows)
 {
     public static IReadOnlyList<MarkdownTable> FindIn(string path)
@@ -20,11 +20,11 @@ internal sealed partial record MarkdownTable(string Path, IReadOnlyList<string> 
         return tables;
     }
 
-    /// <summary>The one table of the page whose first header cell is this.</summary>
+    /// <summary>Returns the only table on the page whose first header cell has the specified text.</summary>
     public static MarkdownTable Find(string path, string header) =>
         FindIn(path).Where(table => table.Header[0] == header).ShouldHaveSingleItem($"{path} has no single table '{header}'");
 
-    /// <summary>What stands in backticks in a cell.</summary>
+    /// <summary>Returns the code spans in a cell.</summary>
     public static IReadOnlyList<string> Codes(string cell) => [.. Code().Matches(cell).Select(match => match.Groups["code"].Value)];
 
     private static IReadOnlyList<string> CellsOf(string row) => [.. row.Trim().Trim('|').Split('|').Select(cell => cell.Trim())];

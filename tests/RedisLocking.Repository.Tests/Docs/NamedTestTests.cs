@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>Only the pages for contributors name tests, and those tests exist.</summary>
+/// <summary>Verifies that only contributor pages refer to tests, and that those tests exist.</summary>
 [Tier.Unit]
 public sealed partial class NamedTestTests
 {
@@ -34,7 +34,7 @@ public sealed partial class NamedTestTests
     [InlineData("`OTEL_EXPORTER_OTLP_ENDPOINT`, `TestLocks` and `max_hold`", new string[0])]
     public void NamesIn_FindsMethodsAndClasses_AndNothingElse(string markdown, string[] names) => NamesIn(markdown).ShouldBe(names);
 
-    // Names in capitals are environment variables.
+    // All-uppercase names are environment variables.
     private static IEnumerable<string> NamesIn(string markdown) =>
         TestName().Matches(markdown).Select(match => match.Groups["name"].Value).Where(name => name.Any(char.IsLower));
 

@@ -9,18 +9,18 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>The tables of options have every option, with its default and its range.</summary>
+/// <summary>Verifies that the documented option tables list every option with its default value and range.</summary>
 [Tier.Unit]
 public sealed class OptionTests
 {
-    /// <summary>The options with a table, and how a value is checked; null where that happens only when it is used.</summary>
+    /// <summary>Maps each documented options type to its validator, or to null if it's validated only when used.</summary>
     private static readonly Dictionary<Type, Action<object>?> Documented = new()
     {
         [typeof(RedisLockOptions)] = Validate<RedisLockOptions>((services, options) => services.AddRedisLocking(other => Copy(options, other))),
         [typeof(InMemoryLockOptions)] = Validate<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other))),
         [typeof(RedisStoreOptions)] = Validate<RedisStoreOptions>((services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),
         [typeof(DeadlockOptions)] = Validate<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other.Deadlocks))),
-        [typeof(LeaseOptions)] = _ => { }, // Its properties check what they are set to.
+        [typeof(LeaseOptions)] = _ => { }, // The property setters validate the values.
         [typeof(LockPolicy)] = _ => { },
         [typeof(IdempotencyPolicy)] = _ => { },
         [typeof(DbContextFencingOptions)] = _ => { },
@@ -44,7 +44,7 @@ public sealed class OptionTests
     public void The_table_has_the_defaults(Type options)
     {
         if (options == typeof(LockedAttribute))
-            return; // What it does not set is its policy's.
+            return; // Its defaults come from the policy.
 
         var instance = Activator.CreateInstance(options)!;
         foreach (var row in TableOf(options).Rows)
@@ -90,7 +90,7 @@ public sealed class OptionTests
     private static IEnumerable<PropertyInfo> PropertiesOf(Type options) => options.GetProperties(BindingFlags.Public | BindingFlags.Instance)
         .Where(property => property.SetMethod is { IsPublic: true } || property.PropertyType == typeof(JsonSerializerOptions));
 
-    /// <summary>A default as the pages write it; null: it is described in words.</summary>
+    /// <summary>Formats a default value as the pages do. Returns null if the default is described in words.</summary>
     private static string? TextOf(object? value) => value switch
     {
         null or JsonSerializerOptions or DeadlockOptions => null,
@@ -100,7 +100,7 @@ public sealed class OptionTests
         int number => number.ToString("N0", CultureInfo.InvariantCulture),
         bool isSet => isSet ? "yes" : "no",
         IEnumerable or Delegate => null,
-        _ => throw new NotSupportedException($"How is a {value.GetType().Name} written in the tables?"),
+        _ => throw new NotSupportedException($"No table format is defined for {value.GetType().Name}."),
     };
 
     private static string TextOf(TimeSpan time) => time.TotalMilliseconds switch
@@ -131,7 +131,7 @@ public sealed class OptionTests
                 "days" => TimeSpan.FromDays(1),
                 _ => throw new FormatException($"{text} has an unknown unit."),
             },
-            _ => throw new FormatException($"{text} is no time."),
+            _ => throw new FormatException($"{text} is not a valid duration."),
         };
     }
 

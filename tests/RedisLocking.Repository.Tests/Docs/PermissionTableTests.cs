@@ -3,17 +3,17 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>The permissions in docs/redis.md are those of the commands in the scripts. Other tests run each feature with them.</summary>
+/// <summary>Verifies that the permissions in docs/redis.md match the commands in the scripts. Other tests run each feature with those permissions.</summary>
 [Tier.Unit]
 public sealed partial class PermissionTableTests
 {
-    // The features in these folders scan the keys, outside of their scripts.
+    // The features in these folders also run SCAN outside their scripts.
     private static readonly string[] Scanning = ["src/RedisLocking/Administration", "src/RedisLocking.Optimistic/Listing"];
 
-    // What the client sends itself.
+    // The commands that the client sends directly.
     private static readonly string[] Sent = ["eval", "evalsha", "subscribe", "unsubscribe"];
 
-    // Scripts call it only if TIME is refused. The table of other servers names it.
+    // Scripts call this command only if TIME is rejected. It's documented in the table for other servers.
     private static readonly string[] InPlaceOfTime = ["pexpireat"];
 
     [Fact]

@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>A reader can paste a complete program from a document into an empty file.</summary>
+/// <summary>Verifies that a reader can paste a complete program from a document into an empty file.</summary>
 [Tier.Unit]
 public sealed class ProgramTests
 {

@@ -4,10 +4,10 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>A complete source file in a document: its first line is a <c>using</c> directive.</summary>
+/// <summary>Compiles complete source files from the documents. A complete file starts with a <c>using</c> directive.</summary>
 internal static class ProgramText
 {
-    // What ImplicitUsings gives every application, and what it adds for web applications.
+    // The implicit usings of every application, followed by the additional usings of web applications.
     private static readonly string[] Usings =
         ["System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks"];
 
@@ -17,7 +17,7 @@ internal static class ProgramText
         "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
     ];
 
-    // Two packages reference different versions of an assembly. The SDK ignores these warnings in every project.
+    // These warnings report that two packages reference different versions of an assembly. The SDK suppresses them in every project.
     private static readonly string[] IgnoredBySdk = ["CS1701", "CS1702"];
 
     public static bool IsProgram(string code)

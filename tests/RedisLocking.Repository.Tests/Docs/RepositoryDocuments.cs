@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>The documents that show code to users.</summary>
+/// <summary>Lists the documents that show code to users.</summary>
 internal static class RepositoryDocuments
 {
     public static IReadOnlyList<string> Paths { get; } =

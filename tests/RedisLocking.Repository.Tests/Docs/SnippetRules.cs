@@ -2,7 +2,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 
 internal static class SnippetRules
 {
-    /// <summary>One sentence for each place where documents and built code have drifted apart.</summary>
+    /// <summary>Returns a message for each difference between the documents and the compiled snippets.</summary>
     public static IReadOnlyList<string> FindViolations(IReadOnlyList<DocumentCode> documents, IReadOnlyList<SourceRegion> regions)
     {
         var byName = regions.ToLookup(region => region.Name);

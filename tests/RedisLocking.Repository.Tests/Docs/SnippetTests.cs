@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>Every piece of C# in the documents is a region of code that is built, or a complete program (see <see cref="ProgramTests"/>).</summary>
+/// <summary>Verifies that every C# block in the documents is a region of compiled code or a complete program (see <see cref="ProgramTests"/>).</summary>
 [Tier.Unit]
 public sealed class SnippetTests
 {

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>Writes the regions of built code into the blocks of a document that name them.</summary>
+/// <summary>Copies regions of compiled code into the document blocks that refer to them.</summary>
 internal static partial class SnippetWriter
 {
     public static string Rewrite(string markdown, IReadOnlyList<SourceRegion> regions) => Block().Replace(markdown, block =>

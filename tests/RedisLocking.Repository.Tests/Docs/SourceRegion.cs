@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>A <c>#region</c> of built code.</summary>
+/// <summary>Represents a <c>#region</c> in compiled code.</summary>
 internal sealed partial record SourceRegion(string Place, string Name, string Text)
 {
     public static IReadOnlyList<SourceRegion> Find(string path, string source)
@@ -15,7 +15,7 @@ internal sealed partial record SourceRegion(string Place, string Name, string Te
                 continue;
             var close = Array.FindIndex(lines, open + 1, line => line.Trim() == "#endregion");
             if (close < 0)
-                throw new FormatException($"{path}:{open + 1}: this region has no end.");
+                throw new FormatException($"{path}:{open + 1}: the region is not closed.");
             found.Add(new($"{path}:{open + 1}", start.Groups["name"].Value, CodeText.Outdent(lines[(open + 1)..close])));
             open = close;
         }

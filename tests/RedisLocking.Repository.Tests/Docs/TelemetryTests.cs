@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>docs/telemetry.md has every metric, tag and warning that the sources have.</summary>
+/// <summary>Verifies that docs/telemetry.md lists every metric, tag, and warning in the source code.</summary>
 [Tier.Unit]
 public sealed partial class TelemetryTests
 {
@@ -63,7 +63,7 @@ public sealed partial class TelemetryTests
             "UpDownCounter" => "up-down counter",
             "Histogram" => "histogram",
             "ObservableGauge" => "gauge",
-            var other => throw new NotSupportedException($"How is a {other} written in the tables?"),
+            var other => throw new NotSupportedException($"No table format is defined for {other}."),
         };
         return instrument.Groups["unit"].Value is "s" ? $"{type}, s" : type;
     }

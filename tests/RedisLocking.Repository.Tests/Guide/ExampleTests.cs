@@ -5,11 +5,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Guide;
 
-/// <summary>A reader who pastes the program of a page and types its commands sees what the page shows.</summary>
+/// <summary>Runs the program and commands of each page, and compares the output with what the page shows.</summary>
 [Tier.System]
 public sealed partial class ExampleTests : IDisposable
 {
-    // On a busy machine, the first call of a new process can outlast the default.
+    // On a busy machine, the first call of a new process can exceed the default deadline.
     private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(10);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-guide-");
@@ -50,7 +50,7 @@ public sealed partial class ExampleTests : IDisposable
     private static string WithLongDeadline(string program) =>
         program.Replace("new RedisLockOptions {", $"new RedisLockOptions {{ OperationDeadline = TimeSpan.FromSeconds({LongDeadline.TotalSeconds}),");
 
-    // Equal times get equal numbers, so a job that ran twice still shows.
+    // Replaces timestamps with numbers. Equal timestamps get equal numbers, so a job that ran twice is still detected.
     private static string NumberTimes(string output)
     {
         var times = TimeOfDay().Matches(output).Select(time => time.Value).ToList();

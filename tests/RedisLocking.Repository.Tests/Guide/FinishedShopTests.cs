@@ -5,8 +5,8 @@ using RedisLocking.Repository.Tests.Packages;
 
 namespace RedisLocking.Repository.Tests.Guide;
 
-/// <summary>A reader with a source mapping installs the packages as Getting started says, and runs the guide's tests on its finished program.</summary>
-/// <remarks>The packages of others come from this machine, so the whole solution must have been restored.</remarks>
+/// <summary>Installs the packages with a source mapping as Getting started describes, and runs the guide's tests on the finished program.</summary>
+/// <remarks>Third-party packages come from the local cache, so the whole solution must be restored first.</remarks>
 [Collection(nameof(SharedClone))]
 [Tier.System]
 public sealed partial class FinishedShopTests(PackedClone clone)
@@ -39,14 +39,14 @@ public sealed partial class FinishedShopTests(PackedClone clone)
 
     private async Task CreateShopAsync(string folder)
     {
-        // The version still floats, but only up to the one whose dependencies are on this machine.
+        // The version still floats, but only up to the version whose dependencies are in the local cache.
         var add = GettingStarted.Replace("'10.*'", $"'{VersionOf("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
             .Split('\n').Where(line => line.StartsWith("dotnet add package ", StringComparison.Ordinal));
         await clone.RunAsync(folder, string.Join(" && ", add.Prepend("dotnet new web --no-restore")));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Walkthrough.Parse(GettingStarted).Programs[^1]);
     }
 
-    // The shop has a floating version by now, after which our packages must still install.
+    // The shop project now has a floating version. The RedisLocking packages must still install afterward.
     private async Task CreateTestsAsync(string folder)
     {
         var usings = Namespace().Matches(Testing.Split("The file needs `using` for ")[1].Split('\n')[0])

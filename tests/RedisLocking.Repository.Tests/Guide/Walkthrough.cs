@@ -4,17 +4,19 @@ using RedisLocking.Repository.Tests.Docs;
 
 namespace RedisLocking.Repository.Tests.Guide;
 
-/// <summary>What a page tells its reader to paste and to type, and what it says the terminal will show.</summary>
+/// <summary>Represents the programs and commands on a page, and their documented output.</summary>
 /// <param name="Programs">Each version of <c>Program.cs</c>.</param>
-/// <param name="Script">The commands. The variable <c>program</c> is the index of the version that the reader has at that point.</param>
-/// <param name="Output">The lines of the <c>console</c> blocks that are no commands.</param>
+/// <param name="Script">The commands. The variable <c>program</c> is the index of the program version that applies at that point.</param>
+/// <param name="Output">The lines of the <c>console</c> blocks that aren't commands.</param>
 internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, string Script, string Output)
 {
     private const string Prompt = "$ ";
 
     public static Walkthrough Parse(string markdown)
     {
-        var (programs, script, output) = (new List<string>(), new StringBuilder(), new StringBuilder());
+        var programs = new List<string>();
+        var script = new StringBuilder();
+        var output = new StringBuilder();
         foreach (Match block in Block().Matches(markdown.ReplaceLineEndings("\n")))
         {
             var text = block.Groups["text"].Value;
@@ -46,7 +48,7 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
         }
     }
 
-    // A part of a diff is one line of the program, and the new lines that follow it.
+    // Applies one part of a diff, which consists of an existing line followed by the lines to insert after it.
     private static string Insert(string program, string part)
     {
         var lines = part.Split('\n').Select(line => line[1..]).ToList();

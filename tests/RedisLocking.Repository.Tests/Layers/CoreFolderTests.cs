@@ -2,13 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Layers;
 
-/// <summary>The folders of src/RedisLocking.Core, and the projects that may use each.</summary>
+/// <summary>Checks the folders of src/RedisLocking.Core and the projects that can use each folder.</summary>
 [Tier.Unit]
 public sealed partial class CoreFolderTests
 {
     private const string Folder = "src/RedisLocking.Core/";
 
-    /// <summary>Then a project cannot use a type without naming its folder, which the test of the owners relies on.</summary>
+    /// <summary>The next test relies on this: a project can't use a type without importing the namespace of its folder.</summary>
     [Fact]
     public void Each_namespace_follows_its_folder() => RepositoryFiles.Find(Folder, "*.cs")
         .Where(file => !RepositoryFiles.Read(file).Contains(

@@ -1,7 +1,8 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>
-/// State that follows an async flow needs a rule for tasks that outlive their request. New state belongs to the request, which has that rule.
+/// Limits the types that use async-local state, because such state needs a rule for tasks that outlive their request. Add new state to the request,
+/// which already has that rule.
 /// </summary>
 [Tier.Unit]
 public sealed class FlowStateTests

@@ -2,16 +2,14 @@ using RedisLocking.Repository.Tests.Parts;
 
 namespace RedisLocking.Repository.Tests.Layers;
 
-/// <summary>
-/// The order of the folders, lowest first. A folder uses lower ranks freely, its own rank without cycles, a higher one never.
-/// </summary>
+/// <summary>Defines the layer order of folders, lowest first. A folder can use lower layers, and its own layer if that creates no cycle.</summary>
 internal sealed class LayerTable(params string[][] ranks)
 {
     private readonly Dictionary<string, int> _ranks = ranks
         .SelectMany((folders, rank) => folders.Select(folder => (folder, rank)))
         .ToDictionary(row => row.folder, row => row.rank);
 
-    /// <summary>One sentence per violation; none if the folders keep the order.</summary>
+    /// <summary>Returns a message for each violation of the layer order.</summary>
     public IReadOnlyList<string> FindViolations(SourceFolders source)
     {
         var unknown = source.Names.Where(folder => !_ranks.ContainsKey(folder)).ToList();

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>
-/// The folders of one project and who uses whom, as the compiler binds it: a type that is never written down
-/// (<c>var</c>, <c>new()</c>, a member of a member) counts as well, and two types of one name are not mixed up.
+/// Finds the dependencies between the folders of a project by using compiler binding. It detects types that are used implicitly, such as through
+/// <c>var</c>, <c>new()</c>, or member access, and distinguishes types with the same name.
 /// </summary>
 internal sealed class SourceFolders
 {
@@ -26,8 +26,9 @@ internal sealed class SourceFolders
     private readonly CSharpCompilation _compilation;
     private readonly Lazy<IReadOnlyList<TypeUse>> _typeUses;
 
-    /// <param name="assembly">The project's assembly, which is left out of the references: its source takes its place.</param>
-    /// <param name="files">The text of each file by its path in the project.</param>
+    /// <summary>Creates a compilation of the project.</summary>
+    /// <param name="assembly">The project's assembly name. That assembly is excluded from the references, because its source is compiled instead.</param>
+    /// <param name="files">The text of each file, keyed by its path in the project.</param>
     public SourceFolders(string assembly, IReadOnlyDictionary<string, string> files)
     {
         var options = new CSharpParseOptions(LanguageVersion.Preview);
@@ -43,7 +44,7 @@ internal sealed class SourceFolders
 
     public IReadOnlySet<string> Names { get; }
 
-    /// <summary>What did not bind; with such an error, uses are missing. A generated log method has no body here (CS8795, CS0762).</summary>
+    /// <summary>Gets the compiler errors, which can hide dependencies. Errors for generated log methods without a body (CS8795, CS0762) are excluded.</summary>
     public IEnumerable<string> Errors =>
         _compilation.GetDiagnostics()
             .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error && diagnostic.Id is not ("CS8795" or "CS0762"))

@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>An application that installs only an adapter has the analyzers, which are in a package that the adapter depends on.</summary>
+/// <summary>Verifies that an application that installs only an adapter also gets the analyzers, which are in a dependency of the adapter.</summary>
 [Collection(nameof(SharedClone))]
 [Tier.System]
 public sealed class AnalyzerPackageTests(PackedClone clone)
@@ -56,7 +56,7 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
         files.ShouldContain("docs/analyzers.md");
     }
 
-    // A build writes each warning twice: when it comes, and at the end.
+    // A build prints each diagnostic twice: when it occurs, and in the summary.
     private static IEnumerable<string> Reported(string output) =>
         output.Split('\n')
             .Where(line => line.Contains(" RL0", StringComparison.Ordinal))

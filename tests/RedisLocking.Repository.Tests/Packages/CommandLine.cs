@@ -2,18 +2,19 @@ using System.Diagnostics;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>Runs a command to its end, as a user would type it.</summary>
+/// <summary>Runs a shell command and waits for it to exit.</summary>
 internal static class CommandLine
 {
-    // Each command takes seconds; this is for a machine that is busy with something else.
+    // Commands normally take seconds. This timeout allows for a busy machine.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    /// <returns>What the command wrote.</returns>
-    /// <exception cref="InvalidOperationException">It failed; the message has its output.</exception>
+    /// <summary>Runs a command that must succeed.</summary>
+    /// <returns>The output of the command.</returns>
+    /// <exception cref="InvalidOperationException">The command failed. The message contains its output.</exception>
     public static async Task<string> RunAsync(string folder, string command, IReadOnlyDictionary<string, string> environment)
     {
         var (exitCode, output) = await TryRunAsync(folder, command, environment);
-        return exitCode == 0 ? output : throw new InvalidOperationException($"'{command}' ended with {exitCode}:\n{output}");
+        return exitCode == 0 ? output : throw new InvalidOperationException($"'{command}' exited with code {exitCode}:\n{output}");
     }
 
     public static async Task<(int ExitCode, string Output)> TryRunAsync(string folder, string command, IReadOnlyDictionary<string, string> environment)

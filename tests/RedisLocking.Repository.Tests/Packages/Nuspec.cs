@@ -3,14 +3,14 @@ using System.Xml.Linq;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>What a package says about itself. The XML namespace depends on the elements in use, so elements are found by their local names.</summary>
+/// <summary>Reads the manifest of a package. The XML namespace depends on the elements in use, so elements are matched by local name.</summary>
 internal sealed class Nuspec(XDocument document)
 {
-    /// <summary>The versions by package, as they are written.</summary>
+    /// <summary>Gets the version range of each dependency, as written.</summary>
     public IReadOnlyDictionary<string, string> Dependencies =>
         Elements("dependency").ToDictionary(dependency => (string)dependency.Attribute("id")!, dependency => (string)dependency.Attribute("version")!);
 
-    /// <summary>Those of our packages whose analyzers do not reach the user, which is NuGet's default.</summary>
+    /// <summary>Gets the RedisLocking dependencies whose analyzers are excluded, which is the NuGet default.</summary>
     public IEnumerable<string> CutOffFromAnalyzers =>
         Elements("dependency")
             .Where(dependency => ((string?)dependency.Attribute("exclude"))?.Contains("Analyzers", StringComparison.Ordinal) is true)

@@ -3,7 +3,7 @@ using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>The readme that a package shows to users who do not have this repository. <see cref="ProgramTests"/> compiles its code.</summary>
+/// <summary>Tests the readme of each package, which users read without this repository. <see cref="ProgramTests"/> compiles its code.</summary>
 [Tier.System]
 public sealed class PackageReadmeTests
 {
@@ -11,7 +11,7 @@ public sealed class PackageReadmeTests
 
     public static TheoryData<string> Packages => [.. PackedProjects.All.Select(project => project.Name)];
 
-    // The core is installed only as a dependency.
+    // The Core package is installed only as a dependency.
     public static TheoryData<string> InstalledByUsers => [.. PackedProjects.All.Select(project => project.Name).Where(name => name != "RedisLocking.Core")];
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class PackageReadmeTests
     {
         MarkdownPage.Parse("README.md", Read(package)).Links.ShouldAllBe(link => link.StartsWith(ProjectAddress, StringComparison.Ordinal));
 
-        // The same links as the repository's own README would write them.
+        // Convert the links to the relative form that the repository's README would use.
         var relative = Read(package)
             .Replace($"{ProjectAddress}/blob/main/", "", StringComparison.Ordinal)
             .Replace($"{ProjectAddress}#", "README.md#", StringComparison.Ordinal);

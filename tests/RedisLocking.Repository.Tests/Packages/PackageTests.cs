@@ -3,7 +3,7 @@ using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>What is in the packages.</summary>
+/// <summary>Tests the contents of the packages.</summary>
 [Collection(nameof(SharedClone))]
 [Tier.System]
 public sealed class PackageTests(PackedClone clone)
@@ -59,7 +59,7 @@ public sealed class PackageTests(PackedClone clone)
         nuspec.Dependencies.Keys.ShouldBe(project.ReferencedProjects().Concat(project.ReferencedPackages()), ignoreOrder: true);
     }
 
-    // NuGet reads a version without brackets as "or later", and a later version may have other internals.
+    // NuGet treats a version without brackets as a minimum, and a later version might have different internals.
     [Theory]
     [MemberData(nameof(Libraries))]
     public async Task A_library_that_uses_internals_of_another_depends_on_exactly_its_version(string package)

@@ -4,18 +4,18 @@ using System.Reflection;
 namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>
-/// This repository, packed by the README's command, and the applications outside it that install the packages. The tests of packages
-/// share one. Nothing is written to the machine's package caches or to the user's configuration.
+/// Packs this repository with the README's command, and builds external applications that install the packages. The package tests share one instance.
+/// Nothing is written to the machine's package caches or the user's configuration.
 /// </summary>
 /// <remarks>
-/// The packages contain the assemblies that were built with these tests. With <c>PACK_FRESH_CLONE=1</c>, the command builds a fresh clone
-/// instead, which takes minutes. <c>tests/run.sh ci</c> does both.
+/// The packages contain the assemblies that were built with these tests. With <c>PACK_FRESH_CLONE=1</c>, the command builds a fresh clone instead,
+/// which takes minutes. <c>tests/run.sh ci</c> does both.
 /// </remarks>
 public sealed class PackedClone : IAsyncLifetime
 {
     /// <summary>
-    /// The version of the packages. A machine may have unpacked the same version of an earlier commit, which NuGet would take in place of the new one.
-    /// It must not be below that of the API baselines.
+    /// The package version. It's a dedicated version because NuGet would prefer a cached package of the same version from a previous commit. It must
+    /// not be lower than the version of the API baselines.
     /// </summary>
     public const string Version = "0.99.65534";
 
@@ -33,18 +33,18 @@ public sealed class PackedClone : IAsyncLifetime
         ["DOTNET_GENERATE_ASPNET_CERTIFICATE"] = "false",
         ["DOTNET_ADD_GLOBAL_TOOLS_TO_PATH"] = "false",
         ["NUGET_PACKAGES"] = Path.Combine(_folder.FullName, "unpacked"),
-        // The packages of others are on this machine already, because these tests were restored.
+        // Third-party packages are already in the local cache, because these tests were restored.
         ["NUGET_FALLBACK_PACKAGES"] = MachinePackages,
         ["NuGetAudit"] = "false",
-        // No process of a build is left running.
+        // Don't leave build processes running.
         ["MSBUILDDISABLENODEREUSE"] = "1",
         ["UseSharedCompilation"] = "false",
     };
 
-    /// <summary>What <c>dotnet pack</c> wrote.</summary>
+    /// <summary>Gets the output of <c>dotnet pack</c>.</summary>
     public string PackOutput { get; private set; } = "";
 
-    /// <summary>Where the README's command put the packages.</summary>
+    /// <summary>Gets the folder that contains the packages.</summary>
     public DirectoryInfo Packages => new(Path.Combine(_folder.FullName, "First", "packages"));
 
     public async ValueTask InitializeAsync()
@@ -53,10 +53,10 @@ public sealed class PackedClone : IAsyncLifetime
         PackOutput = Environment.GetEnvironmentVariable("PACK_FRESH_CLONE") == "1" ? await PackFreshCloneAsync(application) : await PackBuildAsync(application);
     }
 
-    /// <summary>Opens a package to read it.</summary>
+    /// <summary>Opens a package for reading.</summary>
     public ZipArchive Open(string package) => ZipFile.OpenRead(Path.Combine(Packages.FullName, $"{package}.{Version}.nupkg"));
 
-    /// <summary>Makes a folder for an application that has the packages where the README's command puts them.</summary>
+    /// <summary>Creates an application folder that has the packages in the location that the README specifies.</summary>
     public string CreateApplicationFolder(string name)
     {
         var folder = _folder.CreateSubdirectory(name).FullName;
@@ -64,7 +64,7 @@ public sealed class PackedClone : IAsyncLifetime
         return folder;
     }
 
-    /// <summary>Writes <c>nuget.config</c> with the README's commands. The packages on this machine stand in for the public feed.</summary>
+    /// <summary>Writes <c>nuget.config</c> by using the README's commands. The local package cache replaces the public feed.</summary>
     public Task AddSourceAsync(string folder) =>
         RunAsync(folder, $"{QuickStart.AddSource} && dotnet nuget update source nuget --source \"$NUGET_FALLBACK_PACKAGES\" --configfile nuget.config");
 
@@ -72,7 +72,7 @@ public sealed class PackedClone : IAsyncLifetime
     public Task<string> RunAsync(string folder, string command) => RunAsync(folder, command, new());
 
     /// <summary>Builds a project outside the repository that installs one package.</summary>
-    /// <returns>What the build wrote.</returns>
+    /// <returns>The build output.</returns>
     internal async Task<string> BuildAsync(string package, string sdk, string source)
     {
         var folder = CreateApplicationFolder($"With.{package}");
@@ -109,7 +109,7 @@ public sealed class PackedClone : IAsyncLifetime
         return RunAsync(application, $"{pack} --no-build --configuration {configuration}", new() { ["Version"] = Version, ["REPOSITORY"] = RepositoryFiles.Root });
     }
 
-    // The clone has what this folder has now, committed or not, so a change is tested before its commit.
+    // The clone includes uncommitted changes, so a change can be tested before it's committed.
     private async Task<string> PackFreshCloneAsync(string application)
     {
         var origin = Path.Combine(_folder.FullName, "origin.git");
@@ -117,7 +117,7 @@ public sealed class PackedClone : IAsyncLifetime
         await RunAsync(RepositoryFiles.Root, $"git init --quiet --bare {origin} && {git} add --all && {git} -c user.name=Tests -c user.email=tests@localhost commit --quiet --message Snapshot");
         await RunAsync(_folder.FullName, $"git clone --quiet file://{origin} RedisLocking");
 
-        // The analyzers have seen this code when the tests were built, and they take half of the time.
+        // Skip the analyzers. They already ran when the tests were built, and they take half of the build time.
         return await RunAsync(application, QuickStart.Pack, new() { ["Version"] = Version, ["RunAnalyzers"] = "false" });
     }
 

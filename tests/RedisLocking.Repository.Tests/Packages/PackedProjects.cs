@@ -2,7 +2,7 @@ using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>The projects that become packages.</summary>
+/// <summary>Lists the projects that produce packages.</summary>
 internal static class PackedProjects
 {
     public static IReadOnlyList<ProjectFile> All { get; } =

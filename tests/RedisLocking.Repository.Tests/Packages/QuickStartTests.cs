@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>A developer adds RedisLocking to an application with the README's commands, pastes its program, and the lock works.</summary>
+/// <summary>Verifies that the README's commands and program produce an application with a working lock.</summary>
 [Collection(nameof(SharedClone))]
 [Tier.System]
 public sealed class QuickStartTests(PackedClone clone)
@@ -31,7 +31,7 @@ public sealed class QuickStartTests(PackedClone clone)
         await using var redis = await RedisServer.StartAsync();
         await using var one = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         await using var other = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
-        // The first request of a process can take longer than the program holds the lock.
+        // Warm up both processes, because a first request can take longer than the program holds the lock.
         await Task.WhenAll(one.PayAsync(1), other.PayAsync(2));
 
         var answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? one : other).PayAsync(42)));
@@ -42,7 +42,8 @@ public sealed class QuickStartTests(PackedClone clone)
         (await one.PayAsync(42)).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
-    /// <returns>The application's assembly.</returns>
+    /// <summary>Creates and builds the application.</summary>
+    /// <returns>The path of the application's assembly.</returns>
     private async Task<string> InstallAsync(string name, string? client)
     {
         var folder = clone.CreateApplicationFolder(name);

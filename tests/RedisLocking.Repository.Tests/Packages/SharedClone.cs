@@ -1,5 +1,5 @@
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>The tests that share one set of packages, because packing takes most of their time.</summary>
+/// <summary>Groups the tests that share one set of packages, because packing takes most of their time.</summary>
 [CollectionDefinition(nameof(SharedClone))]
 public sealed class SharedClone : ICollectionFixture<PackedClone>;

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>A running process of the README's program.</summary>
+/// <summary>Runs the README's program in a child process.</summary>
 internal sealed partial class ShopProcess : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-shop-");
@@ -14,13 +14,13 @@ internal sealed partial class ShopProcess : IAsyncDisposable
     private ShopProcess(string assembly, string redis) =>
         _process = ServerProcess.Start(_folder.FullName, "dotnet", assembly, "--urls", "http://127.0.0.1:0", "--ConnectionStrings:Redis", redis);
 
-    /// <summary>Starts it on a free port; it listens when this returns.</summary>
+    /// <summary>Starts the program on a free port and waits until it's listening.</summary>
     public static async Task<ShopProcess> StartAsync(string assembly, string redis)
     {
         var shop = new ShopProcess(assembly, redis);
         try
         {
-            await Eventually.BecomesTrueAsync(() => shop._process.HasExited || ListeningOn().IsMatch(shop._process.Log), "the application listens or has ended");
+            await Eventually.BecomesTrueAsync(() => shop._process.HasExited || ListeningOn().IsMatch(shop._process.Log), "the application is listening or has exited");
             var listening = ListeningOn().Match(shop._process.Log);
             listening.Success.ShouldBeTrue(shop._process.Log);
             shop._http.BaseAddress = new Uri(listening.Groups["address"].Value);

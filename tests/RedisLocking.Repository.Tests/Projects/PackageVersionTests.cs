@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Projects;
 
-/// <summary>Directory.Packages.props is the one place that says which version of a package is used.</summary>
+/// <summary>Verifies that package versions are specified only in Directory.Packages.props.</summary>
 [Tier.Unit]
 public sealed partial class PackageVersionTests
 {

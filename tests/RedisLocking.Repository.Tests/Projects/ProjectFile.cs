@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace RedisLocking.Repository.Tests.Projects;
 
-/// <summary>A project, or a props or targets file, as it is written.</summary>
+/// <summary>Reads a project, props, or targets file without evaluating it.</summary>
 internal sealed class ProjectFile
 {
     private readonly XDocument _document;
@@ -17,13 +17,13 @@ internal sealed class ProjectFile
 
     public string Name => System.IO.Path.GetFileNameWithoutExtension(Path);
 
-    /// <summary>What its build makes.</summary>
+    /// <summary>Gets the name of the output assembly.</summary>
     public string Assembly => Property("AssemblyName") ?? Name;
 
-    /// <summary>It is installed as a program: its packages and ours travel inside.</summary>
+    /// <summary>Gets a value indicating whether the project is a .NET tool, whose package includes its dependencies.</summary>
     public bool IsTool => Property("PackAsTool") == "true";
 
-    /// <summary>It is loaded by compilers, and nobody's application ever sees its types.</summary>
+    /// <summary>Gets a value indicating whether the project is a compiler extension, whose types applications never reference.</summary>
     public bool IsAnalyzer => Property("IsRoslynComponent") == "true";
 
     public static ProjectFile Read(string path) => new(path);
@@ -35,7 +35,7 @@ internal sealed class ProjectFile
 
     public string? Property(string name) => _document.Descendants(name).LastOrDefault()?.Value;
 
-    /// <summary>The projects whose assemblies this one uses; one that is only built before it does not count.</summary>
+    /// <summary>Returns the referenced projects, excluding references that only affect the build order.</summary>
     public IEnumerable<string> ReferencedProjects() =>
         Items("ProjectReference")
             .Where(reference => (string?)reference.Attribute("ReferenceOutputAssembly") != "false")

@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Projects;
 
-/// <summary>Who may know whom. Adapters never know the engine: they work the same over Redis, over memory, over a double.</summary>
+/// <summary>Checks the allowed project references. Adapters never reference the engine, so they work with Redis, in-memory, and mock providers alike.</summary>
 [Tier.Unit]
 public sealed class ProjectReferenceTests
 {
@@ -38,13 +38,13 @@ public sealed class ProjectReferenceTests
         project.ReferencedProjects().Except(Allowed[project.Name]).ShouldBeEmpty();
     }
 
-    // A copy has its own statics, and its types differ from those of the original.
+    // A linked file has separate static state, and its types differ from the original types.
     [Fact]
     public void Only_projects_that_cannot_reference_the_core_link_files() =>
         ProjectFile.ReadAll("src").Where(project => project.Items("Compile").Any(file => file.Attribute("Include") is not null)).Select(project => project.Name)
             .ShouldBe(["RedisLocking.Abstractions", "RedisLocking.Analyzers"]);
 
-    // Every adapter would get another dependency too.
+    // Any additional dependency would also be added to every adapter.
     [Fact]
     public void The_core_needs_only_the_abstractions_of_hosting()
     {

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Projects;
 
-/// <summary>That each class has a tier is checked when its tests run, by <see cref="TierIsDeclaredAttribute"/>.</summary>
+/// <summary>Checks the test tiers. <see cref="TierIsDeclaredAttribute"/> verifies at run time that each test class has a tier.</summary>
 [Tier.Unit]
 public sealed partial class TierTests
 {
@@ -15,7 +15,7 @@ public sealed partial class TierTests
         var tiers = ReadScript("tiers");
         var higher = Enum.GetValues<TestTier>().Where(tier => tier > TestTier.Redis).ToArray();
 
-        // 'dotnet test' runs all that its filter does not name.
+        // 'dotnet test' runs every tier that its filter doesn't exclude.
         RepositoryFiles.Read("Directory.Build.props").ShouldContain($">{string.Join("&amp;", higher.Select(tier => $"Tier!={tier}"))}<");
         tiers.ShouldContain("long_targets=(dotnet-test ");
         tiers.ShouldContain($"ci/*) printf '%s\\n' {string.Join(' ', higher.Select(tier => $"-trait Tier={tier}"))} ;;");
@@ -61,7 +61,7 @@ public sealed partial class TierTests
     [GeneratedRegex(@"\n\n(?=    \S)")]
     private static partial Regex BetweenMembers();
 
-    // A delay without an end, or on an injected clock, takes no real time.
+    // An infinite delay, or a delay on an injected clock, doesn't depend on real time.
     [GeneratedRegex(@"Task\.Delay\((?!Timeout\.Infinite|-1|.*, _?time\)).*|Thread\.Sleep\(.*|Stop[w]atch.*")]
     private static partial Regex RealWait();
 }

@@ -2,7 +2,7 @@ using RedisLocking.Repository.Tests.Packages;
 
 namespace RedisLocking.Repository.Tests.PublicApi;
 
-/// <summary>The files in eng/PublicApi, with which the build and <c>dotnet pack</c> compare each library.</summary>
+/// <summary>Checks the API baselines in eng/PublicApi, which the build and <c>dotnet pack</c> compare each library with.</summary>
 [Tier.Unit]
 public sealed class BaselineTests
 {

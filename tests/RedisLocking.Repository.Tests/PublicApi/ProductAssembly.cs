@@ -4,7 +4,7 @@ using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.PublicApi;
 
-/// <summary>A built assembly of src/, as an application's compiler sees it.</summary>
+/// <summary>Reads the public types of a compiled product assembly, as an application's compiler sees them.</summary>
 internal static class ProductAssembly
 {
     public static TheoryData<string> Names => [.. ProjectFile.ReadAll("src").Where(project => !project.IsAnalyzer).Select(project => project.Assembly)];

@@ -3,7 +3,10 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace RedisLocking.Repository.Tests.PublicApi;
 
-/// <summary>A public class is sealed or static: what nobody derives from can change. An exception's base may be abstract, or the base of another exception of ours.</summary>
+/// <summary>
+/// Verifies that public classes are sealed or static, so that they can change without breaking derived types. An exception class is exempt if it's
+/// abstract or the base of another exception in its assembly.
+/// </summary>
 [Tier.Unit]
 public sealed class PublicTypeTests
 {

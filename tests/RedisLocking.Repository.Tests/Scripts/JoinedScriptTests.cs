@@ -3,14 +3,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Scripts;
 
-/// <summary>Redis finds a missing name only when a script reaches its line, so luacheck reads all scripts.</summary>
+/// <summary>Runs luacheck on all scripts, because Redis detects an undefined name only when a script reaches that line.</summary>
 [Tier.Redis]
 public sealed class JoinedScriptTests
 {
     private const int CommandNotFound = 127;
 
-    // KEYS is writable, because Lifetimes/remove.lua appends the keys that it finds.
-    // Ignored: unused names, because a script uses only a part of each file (2, 31); shadowing, which overrides use (4); and layout (6).
+    // KEYS is writable, because Lifetimes/remove.lua appends the keys that it finds. The ignored warnings are unused names (2, 31), because a script
+    // uses only part of each file; shadowing (4), which overrides rely on; and formatting (6).
     private const string Luacheck =
         "luacheck . --no-config --no-color --formatter plain --codes --std lua51 --globals KEYS --read-globals redis ARGV struct cmsgpack cjson bit --ignore '2..' '31.' '4..' '6..'";
 
@@ -19,7 +19,7 @@ public sealed class JoinedScriptTests
     {
         var acquires = JoinedScripts.All.Where(script => script.Name == "Mutexes/acquire.lua").ToList();
 
-        // A mutex, an election and a session, each with and without a hold-off, the mutex without the flag, and the file without a variant.
+        // The variants are a mutex, an election, and a session, each with and without a hold-off; the mutex without the flag; and the plain file.
         acquires.Count.ShouldBe(8);
         acquires.Count(script => script.Text.Contains("\nlocal HOLD_OFF", StringComparison.Ordinal)).ShouldBe(3);
     }
@@ -44,7 +44,7 @@ public sealed class JoinedScriptTests
         output.ShouldContain("global variable 'token'");
     }
 
-    // Lua 5.1 compiles no function with more than 200 locals or 60 upvalues. The top level of a script is one function.
+    // Lua 5.1 can't compile a function with more than 200 locals or 60 upvalues. The top level of a script is one function.
     [Fact]
     [NotOnGarnet]
     public async Task Each_script_stays_under_the_limit_of_200_locals()

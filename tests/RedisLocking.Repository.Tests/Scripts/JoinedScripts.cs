@@ -4,14 +4,14 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Repository.Tests.Scripts;
 
-/// <summary>The Lua scripts as the product's own loader joins them. It is internal, so this class uses reflection.</summary>
+/// <summary>Loads the Lua scripts as the product's loader assembles them. The loader is internal, so this class uses reflection.</summary>
 internal static class JoinedScripts
 {
     private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
 
     private static readonly Type Script = typeof(RedisLockProvider).Assembly.GetType("RedisLocking.Scripting.RedisScript", throwOnError: true)!;
 
-    /// <summary>Each script that the product declares, with and without a hold-off, and each file with only the files that it needs.</summary>
+    /// <summary>Gets each script that the product declares, with and without a hold-off, and each file combined with only its dependencies.</summary>
     public static IReadOnlyList<(string Name, string Text)> All { get; } = Load();
 
     private static List<(string, string)> Load()

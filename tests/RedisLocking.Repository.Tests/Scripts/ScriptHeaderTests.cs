@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Scripts;
 
-/// <summary>A script's header is its contract: what it is for, what it is given, what it answers.</summary>
+/// <summary>Verifies that each script's header documents its purpose, keys, arguments, and return value.</summary>
 [Tier.Unit]
 public sealed class ScriptHeaderTests
 {
