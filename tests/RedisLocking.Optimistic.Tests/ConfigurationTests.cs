@@ -39,7 +39,8 @@ public sealed class ConfigurationTests
         await using var redis = new ServiceCollection().AddRedisOptimisticStore("127.0.0.1:1").BuildServiceProvider();
         redis.GetRequiredService<IVersionedStore>().ShouldBeOfType<RedisVersionedStore>();
 
-        await using var memory = new ServiceCollection().AddInMemoryOptimisticStore(options => options.SerializerOptions.WriteIndented = true).BuildServiceProvider();
+        await using var memory = new ServiceCollection()
+            .AddInMemoryOptimisticStore(options => options.SerializerOptions.WriteIndented = true).BuildServiceProvider();
         var store = memory.GetRequiredService<IVersionedStore>().ShouldBeOfType<InMemoryVersionedStore>();
         store.SerializerOptions.WriteIndented.ShouldBeTrue();
     }
@@ -58,7 +59,8 @@ public sealed class ConfigurationTests
 
         services.GetRequiredService<IVersionedStore>().ShouldBeOfType<RedisVersionedStore>();
         var options = services.GetRequiredService<IOptions<RedisStoreOptions>>().Value;
-        (options.ConnectionString, options.KeyPrefix, options.Partition, options.OperationDeadline).ShouldBe(("127.0.0.1:1", "shop", "all", TimeSpan.FromMilliseconds(250)));
+        (options.ConnectionString, options.KeyPrefix, options.Partition, options.OperationDeadline)
+            .ShouldBe(("127.0.0.1:1", "shop", "all", TimeSpan.FromMilliseconds(250)));
     }
 
     [Fact]

@@ -9,7 +9,8 @@ public sealed class EveryStoreRunsEveryContract
 {
     private static readonly Type[] Types = typeof(EveryStoreRunsEveryContract).Assembly.GetTypes();
 
-    private static Type[] Contracts => [.. Types.Where(type => type is { IsAbstract: true, IsGenericTypeDefinition: true } && type.IsSubclassOf(typeof(StoreContract)))];
+    private static Type[] Contracts =>
+        [.. Types.Where(type => type is { IsAbstract: true, IsGenericTypeDefinition: true } && type.IsSubclassOf(typeof(StoreContract)))];
 
     private static Type[] Fixtures => [.. Types.Where(type => !type.IsAbstract && type.IsSubclassOf(typeof(StoreFixture)))];
 

@@ -11,7 +11,8 @@ public sealed class HandleTextTests
     private const int ChecksumBytes = 4;
 
     // Use a fixed secret. One test reads its first byte as the lock type, and a random byte could be a valid type.
-    private static readonly DetachedGrant Grant = new(new LockName("document:42"), "", "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), "0123456789abcdef"u8.ToArray());
+    private static readonly DetachedGrant Grant = new(
+        new LockName("document:42"), "", "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), "0123456789abcdef"u8.ToArray());
 
     [Theory]
     [InlineData("", null)]
@@ -40,7 +41,8 @@ public sealed class HandleTextTests
     [Theory]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public void Read_OfAMinHoldThatNoLeaseHas_IsRefused(long ticks) => ShouldBeRefused(HandleText.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
+    public void Read_OfAMinHoldThatNoLeaseHas_IsRefused(long ticks) =>
+        ShouldBeRefused(HandleText.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
     public void Write_WithoutAMinHold_IsWhatTheFirstReleasesWrite()
@@ -51,12 +53,14 @@ public sealed class HandleTextTests
 
     [Fact]
     public void LeaseId_WithAnotherMinHold_IsAnother() =>
-        new[] { Grant, Grant with { MinHold = TimeSpan.FromMinutes(1) }, Grant with { MinHold = TimeSpan.FromMinutes(2) } }.Select(grant => grant.LeaseId).ShouldBeUnique();
+        new[] { Grant, Grant with { MinHold = TimeSpan.FromMinutes(1) }, Grant with { MinHold = TimeSpan.FromMinutes(2) } }.Select(grant => grant.LeaseId)
+            .ShouldBeUnique();
 
     [Fact]
     public void Read_AsManyLocksAsCanBeTakenTogether_AreReadInTheirOrder()
     {
-        var grants = Enumerable.Range(0, ILockProvider.MaxLocks).Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = new string('é', 128) });
+        var grants = Enumerable.Range(0, ILockProvider.MaxLocks)
+            .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = new string('é', 128) });
 
         var handle = HandleText.Write([.. grants]);
 

@@ -30,8 +30,10 @@ public sealed class OwnerLabelTests
     }
 
     [Fact]
-    public void Owner_TooLong_IsRefused() => Should.Throw<ArgumentException>(() => new LeaseOptions { Owner = new string('a', 129) }).Message.ShouldContain("has 129");
+    public void Owner_TooLong_IsRefused() =>
+        Should.Throw<ArgumentException>(() => new LeaseOptions { Owner = new string('a', 129) }).Message.ShouldContain("has 129");
 
     [Fact]
-    public void Owner_HalfOfASurrogatePair_IsRefused() => Should.Throw<ArgumentException>(() => new LeaseOptions { Owner = "a\ud83d" }).Message.ShouldContain("surrogate");
+    public void Owner_HalfOfASurrogatePair_IsRefused() =>
+        Should.Throw<ArgumentException>(() => new LeaseOptions { Owner = "a\ud83d" }).Message.ShouldContain("surrogate");
 }

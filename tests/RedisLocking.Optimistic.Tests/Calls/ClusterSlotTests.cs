@@ -13,7 +13,12 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _cluster = await SharedCluster.StartedAsync();
-        _store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _cluster.ConnectionString, KeyPrefix = "slots", OperationDeadline = TimeSpan.FromSeconds(30) });
+        _store = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = _cluster.ConnectionString,
+            KeyPrefix = "slots",
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
     }
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();
@@ -21,7 +26,8 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     [Fact]
     public async Task Two_slots_in_one_transaction_are_refused_with_the_two_keys()
     {
-        var refused = await Should.ThrowAsync<ArgumentException>(async () => await _store.ChangeAllAsync([EntryChange.Put("account:1", 1), EntryChange.Put("account:2", 1)]));
+        var refused = await Should.ThrowAsync<ArgumentException>(
+            async () => await _store.ChangeAllAsync([EntryChange.Put("account:1", 1), EntryChange.Put("account:2", 1)]));
 
         refused.Message.ShouldContain("'account:1' and 'account:2' are in different hash slots");
         (await _store.GetAsync<int>("account:1")).ShouldBeNull();
@@ -47,7 +53,12 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     [Fact]
     public async Task A_tag_brings_entries_their_group_and_a_lock_into_one_slot()
     {
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _cluster.ConnectionString, KeyPrefix = "slots-locks", OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var locks = new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = _cluster.ConnectionString,
+            KeyPrefix = "slots-locks",
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var stranger = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -60,7 +71,13 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     [Fact]
     public async Task A_store_with_a_partition_says_which_sequences_and_locks_its_transactions_can_use()
     {
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _cluster.ConnectionString, KeyPrefix = "slots-shop", Partition = "shop", OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var store = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = _cluster.ConnectionString,
+            KeyPrefix = "slots-shop",
+            Partition = "shop",
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
 
         var refused = await Should.ThrowAsync<ArgumentException>(async () => await store.Txn().Then(Op.Put("order:1", 1), Op.Next("order")).CommitAsync());
 
@@ -100,7 +117,8 @@ public sealed class ClusterSlotTests : IAsyncLifetime
 
         (await _store.ListAsync<int>(KeyRange.Group("cart:1"))).Entries.Select(entry => entry.Key).ShouldBe(["{cart:1}:a", "{cart:1}:b"]);
         (await _store.CountAsync(KeyRange.Prefix("{cart:2}:"))).ShouldBe(1);
-        (await Should.ThrowAsync<ArgumentException>(async () => await _store.CountAsync(KeyRange.Prefix("cart")))).Message.ShouldContain("different hash slots");
+        (await Should.ThrowAsync<ArgumentException>(async () => await _store.CountAsync(KeyRange.Prefix("cart"))))
+            .Message.ShouldContain("different hash slots");
     }
 
     [Fact]

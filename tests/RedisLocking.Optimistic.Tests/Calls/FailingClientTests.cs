@@ -17,7 +17,10 @@ public sealed class FailingClientTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var real = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
-        var database = Replacing.Create(real.GetDatabase(), typeof(Task<RedisResult>), Task.FromException<RedisResult>((Exception)Activator.CreateInstance(thrown)!));
+        var database = Replacing.Create(
+            real.GetDatabase(),
+            typeof(Task<RedisResult>),
+            Task.FromException<RedisResult>((Exception)Activator.CreateInstance(thrown)!));
         var client = Replacing.Create<IConnectionMultiplexer>(real, typeof(IDatabase), real.GetDatabase());
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 

@@ -55,7 +55,8 @@ public sealed class FinalRefusalTests : DedicatedRedisTestBase
     public async Task A_transaction_that_failed_with_an_error_is_not_made_by_its_late_copy()
     {
         var first = _network.DetainNextRequestContaining("seat:7");
-        await Should.ThrowAsync<InvalidOperationException>(() => _store.Txn().If(Compare.Value("seat:7").Greater(3)).Then(Op.Put("a", 1)).CommitAsync().WithPatience());
+        await Should.ThrowAsync<InvalidOperationException>(
+            () => _store.Txn().If(Compare.Value("seat:7").Greater(3)).Then(Op.Put("a", 1)).CommitAsync().WithPatience());
         await _elsewhere.PutAsync("seat:7", 4);
 
         await first.DeliverAsync().WithPatience();

@@ -87,7 +87,13 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         await _server.CliAsync(command);
         var before = (await _server.CliAsync("DUMP", command[1])).Text;
 
-        foreach (var call in (Func<Task>[])[() => _store.PutAsync("a", 1).AsTask(), () => _store.GetAsync<int>("a").AsTask(), () => _store.DeleteAsync("a").AsTask()])
+        Func<Task>[] calls =
+        [
+            () => _store.PutAsync("a", 1).AsTask(),
+            () => _store.GetAsync<int>("a").AsTask(),
+            () => _store.DeleteAsync("a").AsTask(),
+        ];
+        foreach (var call in calls)
         {
             var refused = await Should.ThrowAsync<StoreUnavailableException>(call);
             refused.Message.ShouldContain(command[1]);
@@ -110,7 +116,8 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     public async Task A_sequence_in_a_key_that_something_else_uses_is_refused()
     {
         await _server.CliAsync("SET", "store:sequence:{invoice}", "x");
-        (await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.Sequence("invoice").NextAsync())).Message.ShouldContain("store:sequence:{invoice} is not a sequence");
+        (await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.Sequence("invoice").NextAsync()))
+            .Message.ShouldContain("store:sequence:{invoice} is not a sequence");
     }
 
     [Fact]
@@ -165,5 +172,6 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         await Should.ThrowAsync<NotSupportedException>(async () => await store.PutAsync("other", DateTime.UnixEpoch));
     }
 
-    private static RedisStoreOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+    private static RedisStoreOptions Options(RedisServer server) =>
+        new() { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
 }

@@ -140,7 +140,11 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_store_that_answers_nothing_is_told_apart_from_one_that_was_not_reached()
     {
-        await using var hasty = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(1) });
+        await using var hasty = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = _network.Endpoint,
+            OperationDeadline = TimeSpan.FromSeconds(1),
+        });
         await Eventually.BecomesTrueAsync(async () => await Record.ExceptionAsync(async () => await hasty.GetAsync<int>("a")) is null, "it is connected");
         _network.HoldReplies();
         var silent = await Should.ThrowAsync<StoreUnavailableException>(async () => await hasty.PutAsync("a", 1));
@@ -150,7 +154,11 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await hasty.GetAsync<int>("a"))).MayHaveHappened.ShouldBeFalse();
         _network.PassReplies();
 
-        await using var nowhere = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = "127.0.0.1:1,abortConnect=false,connectTimeout=200", OperationDeadline = TimeSpan.FromSeconds(1) });
+        await using var nowhere = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = "127.0.0.1:1,abortConnect=false,connectTimeout=200",
+            OperationDeadline = TimeSpan.FromSeconds(1),
+        });
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await nowhere.PutAsync("a", 1))).MayHaveHappened.ShouldBeFalse();
     }
 

@@ -47,7 +47,8 @@ public sealed class RefusedKeyTests
         await using var permit = await locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero);
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", "-zscore"]);
 
-        var refused = await Should.ThrowAsync<StoreUnavailableException>(async () => await store.Txn().If(permit.IsHeld()).Then(Op.Put("sent", 1)).CommitAsync());
+        var refused = await Should.ThrowAsync<StoreUnavailableException>(
+            async () => await store.Txn().If(permit.IsHeld()).Then(Op.Put("sent", 1)).CommitAsync());
 
         refused.Message.ShouldContain("lacks a permission");
         await redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
@@ -68,5 +69,6 @@ public sealed class RefusedKeyTests
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await refused.GetAsync<int>("other"))).Message.ShouldContain("refused by the shard");
     }
 
-    private static RedisVersionedStore Open(string connectionString) => new(new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = Generous });
+    private static RedisVersionedStore Open(string connectionString) =>
+        new(new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = Generous });
 }

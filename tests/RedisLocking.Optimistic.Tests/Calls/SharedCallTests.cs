@@ -63,7 +63,8 @@ public sealed class SharedCallTests : DedicatedRedisTestBase
     {
         var entry = await _store.PutAsync("a", 0);
         _network.HoldReplies();
-        var puts = Enumerable.Range(0, InFlight + Waiting).Select(value => _store.Txn().If(Compare.Version("a").Equal(entry.Version)).Then(Op.Put("a", value)).CommitAsync().AsTask()).ToList();
+        var puts = Enumerable.Range(0, InFlight + Waiting)
+            .Select(value => _store.Txn().If(Compare.Version("a").Equal(entry.Version)).Then(Op.Put("a", value)).CommitAsync().AsTask()).ToList();
         _network.PassReplies();
 
         var results = await Task.WhenAll(puts).WithPatience();
@@ -83,7 +84,8 @@ public sealed class SharedCallTests : DedicatedRedisTestBase
         _network.PassReplies();
 
         await Task.WhenAll(puts).WithPatience();
-        (await Task.WhenAll(numbers).WithPatience()).SelectMany(range => range.Numbers()).ShouldBe(Enumerable.Range(1, 3 * (InFlight + Waiting)).Select(number => (long)number), ignoreOrder: true);
+        (await Task.WhenAll(numbers).WithPatience()).SelectMany(range => range.Numbers())
+            .ShouldBe(Enumerable.Range(1, 3 * (InFlight + Waiting)).Select(number => (long)number), ignoreOrder: true);
         (_network.ScriptCalls - before).ShouldBe(8 + InFlight + 2);
     }
 
@@ -115,5 +117,6 @@ public sealed class SharedCallTests : DedicatedRedisTestBase
         (await _store.GetAsync<int>("late")).ShouldBeNull();
     }
 
-    private RedisVersionedStore Store(TimeSpan deadline, TimeProvider? time = null) => new(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = deadline }, time);
+    private RedisVersionedStore Store(TimeSpan deadline, TimeProvider? time = null) =>
+        new(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = deadline }, time);
 }

@@ -73,7 +73,9 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
     public async Task A_call_whose_deadline_has_passed_is_not_sent_again_with_the_others_of_its_batch()
     {
         // The long deadline gives the later call 7 seconds for retry delays while it waits for a new connection.
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) }, _time);
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) },
+            _time);
         await store.PutAsync("a", 2).WithPatience();
         _network.HoldReplies();
         Task[] ahead = [store.PutAsync("b", 1).AsTask(), store.PutAsync("c", 1).AsTask()];

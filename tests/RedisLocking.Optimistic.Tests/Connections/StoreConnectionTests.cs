@@ -40,7 +40,11 @@ public sealed class StoreConnectionTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
         using var password = await RotatingPassword.CreateAsync(server);
         var section = new ConfigurationBuilder().AddInMemoryCollection(
-            [new("ConnectionString", $"{server.Endpoint},user={RotatingPassword.User}"), new("OperationDeadline", $"{LongDeadline}"), new("PasswordFile", fromFile ? password.FilePath : null)]).Build();
+            [
+                new("ConnectionString", $"{server.Endpoint},user={RotatingPassword.User}"),
+                new("OperationDeadline", $"{LongDeadline}"),
+                new("PasswordFile", fromFile ? password.FilePath : null),
+            ]).Build();
         var services = new ServiceCollection().AddRedisOptimisticStore(section);
         if (!fromFile)
             services.Configure<RedisStoreOptions>(options => options.ConfigureClient = (client, _) => Task.FromResult(client.Password = password.Current));
@@ -56,9 +60,14 @@ public sealed class StoreConnectionTests
     [Fact]
     public async Task A_server_that_can_evict_values_is_logged()
     {
-        await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"] });
+        await using var server = await RedisServer.StartAsync(new RedisServerOptions
+        {
+            ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"],
+        });
         using var log = new RecordedLog(LogLevel.Warning);
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = LongDeadline }, loggerFactory: log);
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = LongDeadline },
+            loggerFactory: log);
 
         await store.PutAsync("a", 1);
 

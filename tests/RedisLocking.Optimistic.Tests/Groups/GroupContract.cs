@@ -48,7 +48,8 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
 
         await OtherStore.PutAsync(Order.Key("line:1"), 4);
 
-        var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Order.ChangeAsync(mine.Version, [EntryChange.Put(Order.Key("head"), "paid")]));
+        var conflict = await Should.ThrowAsync<VersionConflictException>(
+            async () => await Order.ChangeAsync(mine.Version, [EntryChange.Put(Order.Key("head"), "paid")]));
         conflict.Key.ShouldBe("order:42");
         conflict.Conflicts[0].IsGroup.ShouldBeTrue();
         conflict.Conflicts[0].ChangedMember.ShouldBe("{order:42}:line:1");
@@ -109,7 +110,8 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task What_is_no_member_is_refused()
     {
-        (await Should.ThrowAsync<ArgumentException>(async () => await Order.ChangeAsync(0, [EntryChange.Put("other", 1)]))).Message.ShouldContain("'other' is not a member of the group 'order:42'");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Order.ChangeAsync(0, [EntryChange.Put("other", 1)])))
+            .Message.ShouldContain("'other' is not a member of the group 'order:42'");
         Should.Throw<ArgumentException>(() => Store.Group("a}b")).Message.ShouldContain("must not contain braces");
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Order.ChangeAsync(-1, []));
     }

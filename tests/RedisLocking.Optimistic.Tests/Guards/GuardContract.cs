@@ -104,8 +104,10 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Leases_on_which_no_transaction_can_depend_are_refused()
     {
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If(new StrangeLease().IsHeld()).Then(Op.Put("a", 1)).CommitAsync())).Message.ShouldContain("StrangeLease");
-        Should.Throw<ArgumentException>(() => new StrangeLease { Parts = [new StrangeLease(), new StrangeLease()] }.IsHeld()).Message.ShouldContain("represents 2 locks");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If(new StrangeLease().IsHeld()).Then(Op.Put("a", 1)).CommitAsync()))
+            .Message.ShouldContain("StrangeLease");
+        Should.Throw<ArgumentException>(() => new StrangeLease { Parts = [new StrangeLease(), new StrangeLease()] }.IsHeld())
+            .Message.ShouldContain("represents 2 locks");
     }
 
     private sealed class StrangeLease : ILockLease

@@ -23,7 +23,8 @@ public sealed class SeededBugTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task A_level_that_checks_nothing_is_found(int seed) => FindsACycleAsync(new RecordedStore(new InMemoryVersionedStore()), StmIsolation.ReadCommitted, seed);
+    public Task A_level_that_checks_nothing_is_found(int seed) =>
+        FindsACycleAsync(new RecordedStore(new InMemoryVersionedStore()), StmIsolation.ReadCommitted, seed);
 
     [Fact]
     public void Each_kind_of_cycle_is_told_with_its_reasons()

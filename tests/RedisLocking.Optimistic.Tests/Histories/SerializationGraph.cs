@@ -60,12 +60,17 @@ internal sealed class SerializationGraph
         return _edges.Keys.Select(start => Search(start, counted ?? (_ => true), finished, path)).FirstOrDefault(cycle => cycle is not null);
     }
 
-    private List<string>? Search(CommittedTransaction at, Func<Dependency, bool> counted, HashSet<CommittedTransaction> finished, List<(CommittedTransaction From, Dependency Why)> path)
+    private List<string>? Search(
+        CommittedTransaction at,
+        Func<Dependency, bool> counted,
+        HashSet<CommittedTransaction> finished,
+        List<(CommittedTransaction From, Dependency Why)> path)
     {
         if (finished.Contains(at))
             return null;
         if (path.FindIndex(step => step.From == at) is var begins and >= 0)
-            return [.. path[begins..].Select((step, index) => $"{step.From} → {(begins + index + 1 < path.Count ? path[begins + index + 1].From : at)} ({step.Why})")];
+            return [.. path[begins..].Select((step, index) =>
+                $"{step.From} → {(begins + index + 1 < path.Count ? path[begins + index + 1].From : at)} ({step.Why})")];
 
         foreach (var (later, why) in _edges[at].Where(edge => counted(edge.Why)))
         {

@@ -37,7 +37,9 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         var kept = await store.ListChangesAsync<int>(KeyRange.All, began).TakeWhile(change => change.Key != End).ToListAsync();
         var positions = kept.Select(change => change.Position).ToHashSet();
         var seen = await Task.WhenAll(watches).WaitAsync(Patience);
-        output.WriteLine($"{kept.Count} changes, {kept.Count(change => change.Entry is null)} of them deletions, {kills} kills, {failovers} failovers; seen and lost: {string.Join(' ', seen.Select(watch => watch.Lost.Count))}");
+        output.WriteLine(
+            $"{kept.Count} changes, {kept.Count(change => change.Entry is null)} of them deletions, {kills} kills, {failovers} failovers; "
+            + $"seen and lost: {string.Join(' ', seen.Select(watch => watch.Lost.Count))}");
         kept.Count.ShouldBeGreaterThan(100);
         foreach (var (changes, lost) in seen)
         {
@@ -106,7 +108,10 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
             writers[index] = Start();
         }
 
-        Process Start() => Process.Start(new ProcessStartInfo("dotnet", [typeof(StoreWriter).Assembly.Location, "write", redis.SentinelConnectionString, (seed++).ToString(CultureInfo.InvariantCulture)]))!;
+        Process Start() => Process.Start(
+            new ProcessStartInfo(
+                "dotnet",
+                [typeof(StoreWriter).Assembly.Location, "write", redis.SentinelConnectionString, (seed++).ToString(CultureInfo.InvariantCulture)]))!;
     }
 
     private static async Task KillAsync(Process writer)
@@ -125,7 +130,8 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         {
             try
             {
-                await foreach (var change in store.WatchAsync<int>(KeyRange.All, changes is [.., var last] ? last.Position : ChangePosition.EndOf(began)).TakeWhile(change => change.Key != End))
+                var position = changes is [.., var last] ? last.Position : ChangePosition.EndOf(began);
+                await foreach (var change in store.WatchAsync<int>(KeyRange.All, position).TakeWhile(change => change.Key != End))
                     changes.Add(change);
                 return (changes, lost);
             }

@@ -7,7 +7,11 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Redis]
 public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
     private RespConnection _redis = null!;
 
     public async ValueTask InitializeAsync()
@@ -112,7 +116,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
 
         foreach (var version in versions[^4..])
             (await _store.GetAsOfAsync<int>("busy", version.ModifyRevision)).ShouldBe(version);
-        (await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("busy", versions[0].ModifyRevision))).OldestRevision.ShouldBe(versions[^4].ModifyRevision);
+        (await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("busy", versions[0].ModifyRevision)))
+            .OldestRevision.ShouldBe(versions[^4].ModifyRevision);
         (await _store.GetAsOfAsync<int>("quiet", versions[0].ModifyRevision)).ShouldBe(quiet);
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.ListChangesAsync<int>(KeyRange.All, quiet.ModifyRevision).ToListAsync());
     }
@@ -123,7 +128,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("DEL", "store:revision:history");
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithPatience())).Message.ShouldContain("History is not enabled");
+        (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithPatience()))
+            .Message.ShouldContain("History is not enabled");
 
         await _store.History.EnableAsync(new HistoryLimits());
         var kept = await _store.PutAsync("a", 3);
@@ -137,7 +143,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("SET", "store:revision", "text");
 
-        (await Should.ThrowAsync<StoreUnavailableException>(() => watch.MoveNextAsync().AsTask().WithPatience())).Message.ShouldContain("is not the revision of a store");
+        (await Should.ThrowAsync<StoreUnavailableException>(() => watch.MoveNextAsync().AsTask().WithPatience()))
+            .Message.ShouldContain("is not the revision of a store");
     }
 
     [Fact]
@@ -148,7 +155,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await _store.ChangeAllAsync([EntryChange.Put("damaged", 1), EntryChange.Put("a", 1)]);
         await _redis.SendAsync("SET", "store:{damaged}", "text");
 
-        var watches = Enumerable.Range(0, 20).Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), began).FirstAsync().AsTask()).ToList();
+        var watches = Enumerable.Range(0, 20)
+            .Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), began).FirstAsync().AsTask()).ToList();
 
         await Should.ThrowAsync<StoreUnavailableException>(() => watches[10].WithPatience());
         watches.RemoveAt(10);

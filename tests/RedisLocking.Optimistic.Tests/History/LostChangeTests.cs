@@ -6,9 +6,15 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Redis]
 public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private const string Backup = "for _, key in ipairs({ 'store:{a}', 'store:{b}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a', 'store:revision:of:b' }) do ";
+    private const string Backup =
+        "for _, key in ipairs({ 'store:{a}', 'store:{b}', 'store:revision', 'store:revision:history', "
+        + "'store:revision:changes', 'store:revision:of:a', 'store:revision:of:b' }) do ";
 
-    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
     private RespConnection _redis = null!;
     private long _began;
 
@@ -137,7 +143,8 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
 
         await LoseAsync();
 
-        await Should.ThrowAsync<HistoryCompactedException>(async () => await history.ReadRangeChangesAsync(KeyRange.Key("b"), page.Position!.Value, StoreLimits.MaxNumber, 10));
+        await Should.ThrowAsync<HistoryCompactedException>(
+            async () => await history.ReadRangeChangesAsync(KeyRange.Key("b"), page.Position!.Value, StoreLimits.MaxNumber, 10));
     }
 
     [Fact]
@@ -149,7 +156,8 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         await LoseAsync();
         var kept = await _store.PutAsync("a", 2);
 
-        var refused = await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.WatchAsync<int>(KeyRange.All, lost.Position).FirstAsync().AsTask().WithPatience());
+        var refused = await Should.ThrowAsync<HistoryCompactedException>(
+            async () => await _store.WatchAsync<int>(KeyRange.All, lost.Position).FirstAsync().AsTask().WithPatience());
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.ListChangesAsync<int>(KeyRange.All, lost.Position).ToListAsync());
 
         refused.OldestRevision.ShouldBeLessThan(kept.ModifyRevision);
@@ -175,5 +183,8 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     }
 
     private async Task LoseAsync() =>
-        await _redis.SendAsync("EVAL", Backup + "local dump = redis.call('GET', 'backup:' .. key) redis.call('DEL', key) if dump ~= '' then redis.call('RESTORE', key, 0, dump) end end", "0");
+        await _redis.SendAsync(
+            "EVAL",
+            Backup + "local dump = redis.call('GET', 'backup:' .. key) redis.call('DEL', key) if dump ~= '' then redis.call('RESTORE', key, 0, dump) end end",
+            "0");
 }

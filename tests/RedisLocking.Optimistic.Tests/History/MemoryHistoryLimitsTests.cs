@@ -41,6 +41,7 @@ public sealed class MemoryHistoryLimitsTests
 
         foreach (var version in versions[^4..])
             (await _store.GetAsOfAsync<int>("a", version.ModifyRevision)).ShouldBe(version);
-        (await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("a", versions[0].ModifyRevision))).OldestRevision.ShouldBe(versions[^4].ModifyRevision);
+        (await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("a", versions[0].ModifyRevision)))
+            .OldestRevision.ShouldBe(versions[^4].ModifyRevision);
     }
 }

@@ -85,7 +85,8 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         paged.Take(4).Select(change => change.Key).ShouldBe(Keys, ignoreOrder: true);
         paged.Skip(4).Select(change => (change.Key, change.Entry is null)).ShouldBe([("a", true), ("b", false)]);
         paged.Take(4).Select(change => change.Position.Revision).Distinct().Count().ShouldBe(1);
-        (await Store.ListChangesAsync<int>(KeyRange.Group("g"), before, last).Select(change => change.Key).ToListAsync()).ShouldBe(["{g}:a", "{g}:b"], ignoreOrder: true);
+        (await Store.ListChangesAsync<int>(KeyRange.Group("g"), before, last).Select(change => change.Key).ToListAsync())
+            .ShouldBe(["{g}:a", "{g}:b"], ignoreOrder: true);
     }
 
     [Fact]
@@ -99,8 +100,10 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         await OtherStore.History.CompactAsync(kept.ModifyRevision);
 
         (await Store.GetAsOfAsync<int>("a", kept.ModifyRevision)).ShouldBe(kept);
-        (await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.GetAsOfAsync<int>("a", old.ModifyRevision))).OldestRevision.ShouldBe(kept.ModifyRevision);
-        (await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.ListChangesAsync<int>(KeyRange.All, old.ModifyRevision).ToListAsync())).OldestRevision.ShouldBe(kept.ModifyRevision);
+        (await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.GetAsOfAsync<int>("a", old.ModifyRevision)))
+            .OldestRevision.ShouldBe(kept.ModifyRevision);
+        (await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.ListChangesAsync<int>(KeyRange.All, old.ModifyRevision).ToListAsync()))
+            .OldestRevision.ShouldBe(kept.ModifyRevision);
         (await Store.ListChangesAsync<int>(KeyRange.All, kept.ModifyRevision).SingleAsync()).Entry!.Value.ShouldBe(3);
     }
 
@@ -143,7 +146,8 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
 
         async Task ShouldHaveNoneAsync()
         {
-            (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.GetAsOfAsync<int>("a", entry.ModifyRevision))).Message.ShouldContain("History is not enabled");
+            (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.GetAsOfAsync<int>("a", entry.ModifyRevision)))
+                .Message.ShouldContain("History is not enabled");
             await Should.ThrowAsync<InvalidOperationException>(async () => await Store.ListChangesAsync<int>(KeyRange.All, 0).ToListAsync());
             await Should.ThrowAsync<InvalidOperationException>(async () => await Store.History.CompactAsync(1));
         }

@@ -31,7 +31,8 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
 
         foreach (var busy in (KeyRange[])[KeyRange.Key("{busy}:a"), KeyRange.Prefix("{"), KeyRange.Group("busy"), KeyRange.All])
         {
-            var refused = await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.WatchAsync<int>(busy, handled.Position).FirstAsync().AsTask().WithPatience());
+            var refused = await Should.ThrowAsync<HistoryCompactedException>(
+                async () => await Store.WatchAsync<int>(busy, handled.Position).FirstAsync().AsTask().WithPatience());
             (await ValuesAsync(busy, refused.OldestRevision)).ShouldBe([4, 5]);
         }
     }
@@ -66,7 +67,8 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         await Should.ThrowAsync<HistoryCompactedException>(() => ValuesAsync(KeyRange.Key("first"), began));
         await Should.ThrowAsync<HistoryCompactedException>(() => ValuesAsync(KeyRange.Key("999"), began));
 
-        async Task PutManyAsync() => await Store.ChangeAllAsync([.. Enumerable.Range(0, StoreLimits.MaxOperations).Select(number => EntryChange.Put($"{number}", 0))]);
+        async Task PutManyAsync() => await Store.ChangeAllAsync(
+            [.. Enumerable.Range(0, StoreLimits.MaxOperations).Select(number => EntryChange.Put($"{number}", 0))]);
     }
 
     [Fact]
@@ -90,7 +92,8 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
 
         foreach (var forgotten in (Entry<int>[])[deleted, ended])
         {
-            var refused = await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.GetAsOfAsync<int>(forgotten.Key, forgotten.ModifyRevision));
+            var refused = await Should.ThrowAsync<HistoryCompactedException>(
+                async () => await Store.GetAsOfAsync<int>(forgotten.Key, forgotten.ModifyRevision));
             (await Store.GetAsOfAsync<int>(forgotten.Key, refused.OldestRevision)).ShouldBeNull();
             await Should.ThrowAsync<HistoryCompactedException>(() => ValuesAsync(KeyRange.Key(forgotten.Key), quiet.ModifyRevision));
         }
@@ -98,7 +101,8 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         foreach (var kept in (Entry<int>[])[quiet, again, recent])
             (await Store.GetAsOfAsync<int>(kept.Key, kept.ModifyRevision)).ShouldBe(kept);
         (await ValuesAsync(KeyRange.Key("quiet"), quiet.ModifyRevision)).ShouldBe([2]);
-        Should.Throw<ArgumentOutOfRangeException>(() => new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromSeconds(59) }).Message.ShouldContain("between 1 min and 3,650 days");
+        Should.Throw<ArgumentOutOfRangeException>(() => new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromSeconds(59) })
+            .Message.ShouldContain("between 1 min and 3,650 days");
     }
 
     [Fact]
@@ -133,5 +137,6 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         (await Store.WatchAsync<int>(KeyRange.Key("settings"), began).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
     }
 
-    private async Task<List<int?>> ValuesAsync(KeyRange range, long after) => await Store.ListChangesAsync<int>(range, after).Select(change => change.Entry?.Value).ToListAsync();
+    private async Task<List<int?>> ValuesAsync(KeyRange range, long after) =>
+        await Store.ListChangesAsync<int>(range, after).Select(change => change.Entry?.Value).ToListAsync();
 }

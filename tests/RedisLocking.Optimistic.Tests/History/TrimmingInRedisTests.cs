@@ -8,7 +8,11 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
 {
     private static readonly TimeSpan Later = TimeSpan.FromMinutes(2);
 
-    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
     private RespConnection _redis = null!;
     private long _began;
 
@@ -70,7 +74,8 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     public async Task Ended_entries_leave_nothing_and_the_second_release_finds_that_in_the_fields_that_it_reads()
     {
         const int entries = 100;
-        await Task.WhenAll(Enumerable.Range(0, entries).Select(async number => await _store.PutAsync($"code:{number}", 0, Lifetime.Of(TimeSpan.FromMilliseconds(1)))));
+        await Task.WhenAll(
+            Enumerable.Range(0, entries).Select(async number => await _store.PutAsync($"code:{number}", 0, Lifetime.Of(TimeSpan.FromMilliseconds(1)))));
         await Eventually.BecomesTrueAsync(async () => await _store.CountAsync(KeyRange.Prefix("code:")) == 0, "the entries have expired");
         var last = await _store.ListChangesAsync<int>(KeyRange.All, _began).LastAsync();
         await _redis.SkipRevisionsAsync(Later);
@@ -127,7 +132,11 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 500).Select(number => EntryChange.Put($"{number}", 0))]);
         await TrimBusyAsync();
         await using var network = TcpProxy.Start(fixture.Server.Port);
-        await using var other = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var other = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = network.Endpoint,
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
         await other.History.CompactAsync(0);
         network.HoldReplies();
         var disabling = other.History.DisableAsync().AsTask();

@@ -114,8 +114,11 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         for (var round = 0; round < 150; round++)
         {
             var (range, after, most) = (ranges[random.Next(ranges.Length)], revisions[random.Next(revisions.Count)], random.Next(1, 500));
-            watches.Add((range, after, most, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(most).ToListAsync().AsTask()));
-            revisions.Add((await OtherStore.Txn().Then([.. keys.Where(_ => random.Next(2) == 0).Append("other").Select(key => Op.Put(key, round))]).CommitAsync()).Revision);
+            watches.Add(
+                (range, after, most, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(most).ToListAsync().AsTask()));
+            revisions.Add(
+                (await OtherStore.Txn().Then([.. keys.Where(_ => random.Next(2) == 0).Append("other").Select(key => Op.Put(key, round))]).CommitAsync())
+                    .Revision);
         }
 
         var all = await Store.ListChangesAsync<int>(KeyRange.All, revisions[0]).ToListAsync();
@@ -206,7 +209,8 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.PutAsync("a", "ten");
         await Store.PutAsync("a", 10);
 
-        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, began, 1).WithPatience())).ShouldBeOfType<UnreadableChangeException>();
+        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, began, 1).WithPatience()))
+            .ShouldBeOfType<UnreadableChangeException>();
 
         unreadable.Key.ShouldBe("a");
         unreadable.Message.ShouldContain("The value of 'a' cannot be read as Int32");

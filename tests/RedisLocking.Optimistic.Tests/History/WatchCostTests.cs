@@ -51,7 +51,8 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
             await using var store = Open(_network.Endpoint);
             await store.GetAsync<string>("begin");
             var before = _network.BytesToClient;
-            var watches = ranges.Select(range => store.WatchAsync<string>(range, began).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask()).ToList();
+            var watches = ranges.Select(
+                range => store.WatchAsync<string>(range, began).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask()).ToList();
             for (var number = 0; number < changes; number++)
                 await _writer.ChangeAllAsync([EntryChange.Put(KeyOf(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
             await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(KeyOf(number), ""))]);
@@ -72,7 +73,9 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         await using var store = Open(_network.Endpoint);
         await store.GetAsync<string>("begin");
 
-        var watches = positions.Select(one => (continues ? store.WatchAsync<int>(KeyRange.Key(one.Key), one.Value) : store.WatchAsync<int>(KeyRange.Key(one.Key))).FirstAsync().AsTask()).ToList();
+        var watches = positions.Select(
+            one => (continues ? store.WatchAsync<int>(KeyRange.Key(one.Key), one.Value) : store.WatchAsync<int>(KeyRange.Key(one.Key)))
+                .FirstAsync().AsTask()).ToList();
 
         // Calls of one type are sent in order, so this call completes after all watches have their start position.
         await ((RedisStoreHistory)store.History).RemoveEndedAsync(new("", _prefix, ""));
@@ -150,8 +153,11 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         (_network.ScriptCalls - before).ShouldBeLessThanOrEqualTo(4 + (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds);
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => idle.WithPatience());
-        await Eventually.BecomesTrueAsync(async () => (await fixture.Server.CliAsync("PUBLISH", $"{_prefix}:revision:changed", "")).Number == 0, "the reader has stopped");
+        await Eventually.BecomesTrueAsync(
+            async () => (await fixture.Server.CliAsync("PUBLISH", $"{_prefix}:revision:changed", "")).Number == 0,
+            "the reader has stopped");
     }
 
-    private RedisVersionedStore Open(string connection) => new(new RedisStoreOptions { ConnectionString = connection, KeyPrefix = _prefix, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private RedisVersionedStore Open(string connection) =>
+        new(new RedisStoreOptions { ConnectionString = connection, KeyPrefix = _prefix, OperationDeadline = TimeSpan.FromSeconds(30) });
 }

@@ -79,5 +79,6 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
         await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithPatience());
     }
 
-    private static RedisVersionedStore Open(string connection) => new(new RedisStoreOptions { ConnectionString = connection, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private static RedisVersionedStore Open(string connection) =>
+        new(new RedisStoreOptions { ConnectionString = connection, OperationDeadline = TimeSpan.FromSeconds(30) });
 }

@@ -14,7 +14,9 @@ public sealed class EndedLeaseTests
         var time = new ManualTime();
         var clock = new WatchedClock();
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = network.Endpoint }, time);
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }, clock);
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) },
+            clock);
         await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
         await store.PutAsync("a", 1, Lifetime.Of(lease));
         await server.CliAsync("DEL", "locks:{node:7}");

@@ -62,7 +62,8 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.ReleaseAsync();
 
-        (await Should.ThrowAsync<LockLostException>(async () => await Store.Txn().Then(Op.Put("other", 1), Op.Put("a", 1, Lifetime.Of(lease))).CommitAsync())).Message.ShouldContain("Nothing was written");
+        (await Should.ThrowAsync<LockLostException>(async () => await Store.Txn().Then(Op.Put("other", 1), Op.Put("a", 1, Lifetime.Of(lease))).CommitAsync()))
+            .Message.ShouldContain("Nothing was written");
 
         (await Store.GetAsync<int>("other")).ShouldBeNull();
     }

@@ -10,8 +10,16 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
 {
     private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));
 
-    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
-    private readonly RedisLockProvider _locks = new(new RedisLockOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
+    private readonly RedisLockProvider _locks = new(new RedisLockOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
     private RespConnection _redis = null!;
 
     public async ValueTask InitializeAsync()

@@ -11,7 +11,13 @@ public sealed class MovingSlotTests
     public async Task Calls_go_on_and_what_has_ended_is_removed_after_the_move()
     {
         var cluster = await SharedCluster.StartedAsync();
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = cluster.ConnectionString, KeyPrefix = "moved", Partition = "lifetimes", OperationDeadline = TimeSpan.FromSeconds(60) });
+        await using var store = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = cluster.ConnectionString,
+            KeyPrefix = "moved",
+            Partition = "lifetimes",
+            OperationDeadline = TimeSpan.FromSeconds(60),
+        });
         var kept = await store.PutAsync("kept", 1, Lifetime.Of(TimeSpan.FromHours(1)));
         await store.PutAsync("ended", 1, Lifetime.Of(TimeSpan.FromMilliseconds(20)));
         await Task.Delay(60);

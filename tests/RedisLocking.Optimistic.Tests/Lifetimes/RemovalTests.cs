@@ -11,8 +11,16 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));
     private static readonly Lifetime Long = Lifetime.Of(TimeSpan.FromHours(1));
 
-    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
-    private readonly RedisLockProvider _locks = new(new RedisLockOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
+    private readonly RedisLockProvider _locks = new(new RedisLockOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
     private RespConnection _redis = null!;
 
     public async ValueTask InitializeAsync()
@@ -36,7 +44,8 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await _store.PutAsync("a", 1, Long);
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
 
-        (await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.PutAsync("b", new string('b', 100_000)))).Message.ShouldContain("maxmemory");
+        (await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.PutAsync("b", new string('b', 100_000))))
+            .Message.ShouldContain("maxmemory");
 
         (await _store.GetAsync<int>("a"))!.Value.ShouldBe(1);
     }
@@ -96,7 +105,9 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await _redis.SendAsync(["DEL", .. Enumerable.Range(0, 35).Select(number => $"locks:{{{number}}}")]);
 
         await Eventually.BecomesTrueAsync(
-            async () => await _store.GetAsync<int>("other") is null && (await _redis.SendAsync(["EXISTS", .. keys])).Number == 0, "gets of another key have removed all entries");
+            async () => await _store.GetAsync<int>("other") is null
+                && (await _redis.SendAsync(["EXISTS", .. keys])).Number == 0,
+            "gets of another key have removed all entries");
         (await _redis.SendAsync("EXISTS", "store:revision:ends", "store:revision:leases")).Number.ShouldBe(0);
     }
 
@@ -118,7 +129,11 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     public async Task An_ended_entry_that_a_user_may_not_touch_is_left_to_others()
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var store = new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = redis.Server.ConnectionString,
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
         await redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
         await store.PutAsync("theirs", 1, Short);
         await redis.AllowOnlyAsync(["~store:revision*", "~store:call:*", "~store:{ours}", "&*", "+@all"]);
@@ -133,7 +148,8 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     private async Task<ILockLease> LeaseAsync(int number) =>
-        await _locks.Mutex(number.ToString(CultureInfo.InvariantCulture), new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await _locks.Mutex(number.ToString(CultureInfo.InvariantCulture), new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
+            .AcquireAsync(TimeSpan.Zero).WithPatience();
 
     private async Task<IEnumerable<string>> ReadAsWatchAsync(long after)
     {

@@ -56,7 +56,8 @@ public sealed class IndexBuildTests
     {
         // Before the third step, simulate the promotion of a replica that has only the first step.
         const string Reads = "local found, steps_done";
-        const string Promotion = "if step == 3 and redis.call('SETNX', 'promoted', 1) == 1 then redis.call('ZREMRANGEBYLEX', index, '[g', '+') redis.call('SET', progress, 1) end ";
+        const string Promotion =
+            "if step == 3 and redis.call('SETNX', 'promoted', 1) == 1 then redis.call('ZREMRANGEBYLEX', index, '[g', '+') redis.call('SET', progress, 1) end ";
         await using var server = await RedisServer.StartAsync();
         await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter(Reads, Promotion + Reads));
         await using var store = Open(proxy.Endpoint);
@@ -67,7 +68,8 @@ public sealed class IndexBuildTests
         (await server.CliAsync("EXISTS", "promoted")).Number.ShouldBe(1);
     }
 
-    private static RedisVersionedStore Open(string connectionString) => new(new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(60) });
+    private static RedisVersionedStore Open(string connectionString) =>
+        new(new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(60) });
 
     private static async Task FillAsync(RedisVersionedStore store, string group, int count) =>
         await store.ChangeAllAsync([.. Enumerable.Range(0, count).Select(number => EntryChange.Put($"{{{group}}}:{number}", number))]);

@@ -10,7 +10,11 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
 {
     private const string Index = "store:revision:index";
 
-    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions
+    {
+        ConnectionString = fixture.Server.ConnectionString,
+        OperationDeadline = TimeSpan.FromSeconds(30),
+    });
     private RespConnection _redis = null!;
 
     public async ValueTask InitializeAsync()

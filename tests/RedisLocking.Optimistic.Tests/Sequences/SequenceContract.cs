@@ -71,7 +71,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await sequence.SetAsync(9));
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await sequence.SetAsync(15));
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await sequence.NextAsync(0));
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.Sequence("slot", SequenceOptions.Range(1, 5, cycle: true)).NextAsync(6))).Message.ShouldContain("return some of them twice");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.Sequence("slot", SequenceOptions.Range(1, 5, cycle: true)).NextAsync(6)))
+            .Message.ShouldContain("return some of them twice");
         Should.Throw<ArgumentOutOfRangeException>(() => SequenceOptions.Range(-1, 5));
         Should.Throw<ArgumentOutOfRangeException>(() => SequenceOptions.Range(5, 4));
         Should.Throw<ArgumentException>(() => Store.Sequence(""));

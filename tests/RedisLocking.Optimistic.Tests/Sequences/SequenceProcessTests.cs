@@ -29,7 +29,11 @@ public sealed class SequenceProcessTests
 
     private static async Task<List<long>> TakeAsync(RedisServer server, int count, int block)
     {
-        string[] command = [typeof(NumberTaker).Assembly.Location, "numbers", server.ConnectionString, count.ToString(CultureInfo.InvariantCulture), block.ToString(CultureInfo.InvariantCulture)];
+        string[] command =
+        [
+            typeof(NumberTaker).Assembly.Location, "numbers", server.ConnectionString, count.ToString(CultureInfo.InvariantCulture),
+            block.ToString(CultureInfo.InvariantCulture),
+        ];
         using var process = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true })!;
         try
         {

@@ -91,7 +91,10 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     public async Task Two_writes_are_skewed(StmIsolation level, bool allowed)
     {
         await SetBothAsync(1);
-        await RunAsync(level, () => OtherStore.RunAsync(tx => LeaveAsync(tx, "b", () => Task.CompletedTask), level), (tx, interfere) => LeaveAsync(tx, "a", interfere));
+        await RunAsync(
+            level,
+            () => OtherStore.RunAsync(tx => LeaveAsync(tx, "b", () => Task.CompletedTask), level),
+            (tx, interfere) => LeaveAsync(tx, "a", interfere));
 
         var onCall = (await Store.GetAllAsync<int>(["a", "b"])).Sum(entry => entry!.Value);
         onCall.ShouldBe(allowed ? 0 : 1);

@@ -171,7 +171,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     [InlineData(0)]
     [InlineData(10_001)]
     public async Task Bounds_outside_of_their_range_are_refused(int attempts) =>
-        (await Should.ThrowAsync<ArgumentException>(() => Store.RunAsync(_ => Task.CompletedTask, new StmOptions { MaxAttempts = attempts }))).Message.ShouldContain("between 1 and 10,000");
+        (await Should.ThrowAsync<ArgumentException>(() => Store.RunAsync(_ => Task.CompletedTask, new StmOptions { MaxAttempts = attempts })))
+            .Message.ShouldContain("between 1 and 10,000");
 
     [Fact]
     public async Task Many_bodies_that_read_and_write_the_same_entries_lose_nothing()

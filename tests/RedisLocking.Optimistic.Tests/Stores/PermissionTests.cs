@@ -47,7 +47,8 @@ public sealed class PermissionTests : IAsyncLifetime
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var store = Open();
-        (await Should.ThrowAsync<StoreUnavailableException>(async () => await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1))))).Message.ShouldContain("lacks a permission");
+        (await Should.ThrowAsync<StoreUnavailableException>(async () => await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)))))
+            .Message.ShouldContain("lacks a permission");
         (await store.GetAsync<int>("settings")).ShouldBeNull();
 
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("lifetimes of versioned values")]);
@@ -95,7 +96,8 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var writer = Open();
 
-        var refused = await Should.ThrowAsync<StoreUnavailableException>(async () => await writer.ChangeAllAsync([EntryChange.Put("settings", 3), EntryChange.Put("new", 3)]));
+        var refused = await Should.ThrowAsync<StoreUnavailableException>(
+            async () => await writer.ChangeAllAsync([EntryChange.Put("settings", 3), EntryChange.Put("new", 3)]));
 
         refused.Message.ShouldContain("lacks a permission");
         await _redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
@@ -129,5 +131,6 @@ public sealed class PermissionTests : IAsyncLifetime
         (await store.Sequence("invoice").NextAsync()).First.ShouldBe(1);
     }
 
-    private RedisVersionedStore Open() => new(new RedisStoreOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private RedisVersionedStore Open() =>
+        new(new RedisStoreOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
 }

@@ -44,7 +44,12 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
 
     private readonly RedisVersionedStore _store = Make(connectionString, test, partition);
     private readonly RedisVersionedStore _otherStore = Make(connectionString, test, partition);
-    private readonly RedisLockProvider _locks = new(new RedisLockOptions { ConnectionString = connectionString, KeyPrefix = test + "-locks", OperationDeadline = Generous });
+    private readonly RedisLockProvider _locks = new(new RedisLockOptions
+    {
+        ConnectionString = connectionString,
+        KeyPrefix = test + "-locks",
+        OperationDeadline = Generous,
+    });
 
     public override IVersionedStore Store => _store;
 
@@ -60,7 +65,8 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync(connectionString + ",connectTimeout=30000,asyncTimeout=30000");
         var pattern = partition is null ? $"{test}-store:revision" : $"{test}-store:revision:{{*}}";
-        var key = await redis.GetServers().Where(server => !server.IsReplica).ToAsyncEnumerable().SelectMany(server => server.KeysAsync(pattern: pattern)).FirstAsync();
+        var key = await redis.GetServers().Where(server => !server.IsReplica).ToAsyncEnumerable()
+            .SelectMany(server => server.KeysAsync(pattern: pattern)).FirstAsync();
         await redis.GetDatabase().ScriptEvaluateAsync(StoreScripts.Skip, [key], [(long)time.TotalMicroseconds]);
     }
 

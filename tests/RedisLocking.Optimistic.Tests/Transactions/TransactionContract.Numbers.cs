@@ -15,7 +15,8 @@ public abstract partial class TransactionContract<TFixture>
         taken.Of(one).First.ShouldBe(3);
 
         (await Store.Txn().If(Compare.Absent(key)).Then(Op.Next(Invoice)).CommitAsync()).Succeeded.ShouldBeFalse();
-        await Should.ThrowAsync<VersionConflictException>(async () => await Store.Txn().Then(Op.Next(Invoice), Op.Put(key, new Values.Account { Version = 7 })).CommitAsync());
+        await Should.ThrowAsync<VersionConflictException>(
+            async () => await Store.Txn().Then(Op.Next(Invoice), Op.Put(key, new Values.Account { Version = 7 })).CommitAsync());
         (await OtherStore.Sequence(Invoice).NextAsync()).First.ShouldBe(4);
     }
 
@@ -25,7 +26,8 @@ public abstract partial class TransactionContract<TFixture>
         var (range, key) = (SequenceOptions.Range(1, 3), $"{{{Invoice}}}:a");
         await Store.Txn().Then(Op.Next(Invoice, 2, range)).CommitAsync();
 
-        var exhausted = await Should.ThrowAsync<SequenceExhaustedException>(async () => await Store.Txn().Then(Op.Put(key, 1), Op.Next(Invoice, 2, range)).CommitAsync());
+        var exhausted = await Should.ThrowAsync<SequenceExhaustedException>(
+            async () => await Store.Txn().Then(Op.Put(key, 1), Op.Next(Invoice, 2, range)).CommitAsync());
 
         (exhausted.Name, exhausted.Left).ShouldBe((Invoice, 1));
         (await Store.GetAsync<int>(key)).ShouldBeNull();
@@ -41,6 +43,7 @@ public abstract partial class TransactionContract<TFixture>
         var taken = await OtherStore.Txn().Then(three).CommitAsync();
 
         three.Select(op => taken.Of(op).First).ShouldBe([7, 8, 7]);
-        (await Should.ThrowAsync<SequenceRangeException>(async () => await Store.Txn().Then(Op.Next(Invoice, 1, SequenceOptions.Range(1, 9))).CommitAsync())).Range.Minimum.ShouldBe(7);
+        (await Should.ThrowAsync<SequenceRangeException>(async () => await Store.Txn().Then(Op.Next(Invoice, 1, SequenceOptions.Range(1, 9))).CommitAsync()))
+            .Range.Minimum.ShouldBe(7);
     }
 }

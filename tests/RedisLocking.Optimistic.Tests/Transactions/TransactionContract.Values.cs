@@ -45,7 +45,11 @@ public abstract partial class TransactionContract<TFixture>
     {
         var order = new Order("ann", [1, 2], new Dictionary<string, double> { ["x"] = 0.1, ["y"] = 2 }, null);
         await Store.PutAsync("order", order);
-        await OtherStore.ExecuteAsync(new TransactionRequest([], [Operation.Put("typed", """{ "note":null, "more": {"y": 2.0, "x" : 1e-1}, "lines": [1 , 2], "customer":"\u0061nn" }"""u8.ToArray())], []));
+        await OtherStore.ExecuteAsync(
+            new TransactionRequest(
+                [],
+                [Operation.Put("typed", """{ "note":null, "more": {"y": 2.0, "x" : 1e-1}, "lines": [1 , 2], "customer":"\u0061nn" }"""u8.ToArray())],
+                []));
 
         foreach (var key in (string[])["order", "typed"])
         {
@@ -95,9 +99,12 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public void Json_has_no_order_and_must_be_json()
     {
-        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Greater, "{}")).Message.ShouldContain("only Equal and NotEqual");
-        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Equal, "{a}")).Message.ShouldContain("is not valid JSON: '{a}'");
-        Should.Throw<ArgumentException>(() => new TransactionRequest([Compare.Value("a").Equal(new Order("ann", [], [], null))], [], [])).Message.ShouldContain("Use store.Txn()");
+        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Greater, "{}"))
+            .Message.ShouldContain("only Equal and NotEqual");
+        Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Equal, "{a}"))
+            .Message.ShouldContain("is not valid JSON: '{a}'");
+        Should.Throw<ArgumentException>(() => new TransactionRequest([Compare.Value("a").Equal(new Order("ann", [], [], null))], [], []))
+            .Message.ShouldContain("Use store.Txn()");
     }
 
     [Fact]
@@ -179,9 +186,12 @@ public abstract partial class TransactionContract<TFixture>
         (await Store.Txn().Then(thousand).CommitAsync()).Succeeded.ShouldBeTrue();
         (await Store.GetAsync<int>("k999"))!.Value.ShouldBe(999);
 
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then([.. thousand, Op.Delete("more")]).CommitAsync())).Message.ShouldContain("has 1001 operations; at most 1000");
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(Op.Txn([], [Op.Txn([], thousand)])).CommitAsync())).Message.ShouldContain("has 1001 operations");
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If([.. Enumerable.Repeat(Compare.Exists("a"), 1001)]).Then([]).CommitAsync())).Message.ShouldContain("1001 comparisons");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then([.. thousand, Op.Delete("more")]).CommitAsync()))
+            .Message.ShouldContain("has 1001 operations; at most 1000");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(Op.Txn([], [Op.Txn([], thousand)])).CommitAsync()))
+            .Message.ShouldContain("has 1001 operations");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If([.. Enumerable.Repeat(Compare.Exists("a"), 1001)]).Then([]).CommitAsync()))
+            .Message.ShouldContain("1001 comparisons");
     }
 
     [Fact]
@@ -192,15 +202,18 @@ public abstract partial class TransactionContract<TFixture>
             deepest = Op.Txn([], [deepest]);
         (await Store.Txn().Then(deepest).CommitAsync()).Of(deepest).Succeeded.ShouldBeTrue();
 
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(Op.Txn([], [deepest])).CommitAsync())).Message.ShouldContain("17 levels");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(Op.Txn([], [deepest])).CommitAsync()))
+            .Message.ShouldContain("17 levels");
     }
 
     [Fact]
     public async Task A_transaction_without_a_key_or_with_an_operation_twice_is_refused()
     {
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then([]).CommitAsync())).Message.ShouldContain("at least one comparison or operation");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then([]).CommitAsync()))
+            .Message.ShouldContain("at least one comparison or operation");
         var put = Op.Put("a", 1);
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(put, Op.Txn([], [put])).CommitAsync())).Message.ShouldContain("occurs twice");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(put, Op.Txn([], [put])).CommitAsync()))
+            .Message.ShouldContain("occurs twice");
     }
 
     private sealed record Order(string Customer, int[] Lines, Dictionary<string, double> More, string? Note);

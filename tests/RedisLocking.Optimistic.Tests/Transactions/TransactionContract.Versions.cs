@@ -10,7 +10,8 @@ public abstract partial class TransactionContract<TFixture>
     {
         var stale = await StaleAccountAsync("account");
 
-        var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Store.Txn().Then(Op.Put("a", 1), Op.Put("account", stale), Op.Put("b", 2)).CommitAsync());
+        var conflict = await Should.ThrowAsync<VersionConflictException>(
+            async () => await Store.Txn().Then(Op.Put("a", 1), Op.Put("account", stale), Op.Put("b", 2)).CommitAsync());
 
         var one = conflict.Conflicts.ShouldHaveSingleItem();
         one.Key.ShouldBe("account");
@@ -37,7 +38,8 @@ public abstract partial class TransactionContract<TFixture>
     {
         var (one, other) = (await StaleAccountAsync("one"), await StaleAccountAsync("other"));
 
-        var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Store.Txn().Then(Op.Put("one", one), Op.Put("new", new Account()), Op.Put("other", other)).CommitAsync());
+        var conflict = await Should.ThrowAsync<VersionConflictException>(
+            async () => await Store.Txn().Then(Op.Put("one", one), Op.Put("new", new Account()), Op.Put("other", other)).CommitAsync());
 
         conflict.Conflicts.Select(stale => stale.Key).ShouldBe(["one", "other"]);
     }

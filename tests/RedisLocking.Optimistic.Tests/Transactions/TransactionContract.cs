@@ -30,7 +30,8 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
         var a = await Store.PutAsync("a", 1);
         var get = Op.Get<int>("a");
 
-        var result = await Store.Txn().If(Compare.Exists("a"), Compare.Version("a").Greater(a.Version)).Then(Op.Put("a", 2)).Else(get, Op.Put("b", 3)).CommitAsync();
+        var result = await Store.Txn().If(Compare.Exists("a"), Compare.Version("a").Greater(a.Version))
+            .Then(Op.Put("a", 2)).Else(get, Op.Put("b", 3)).CommitAsync();
 
         result.Succeeded.ShouldBeFalse();
         result.Of(get).ShouldBe(a);
@@ -55,7 +56,10 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     public async Task Nested_transactions_decide_by_what_was_written_before_them()
     {
         var (inner, outer) = (Op.Get<string>("b"), Op.Put("a", 5));
-        var nested = Op.Txn([Compare.Value("a").Equal(5)], [Op.Put("b", "five"), inner, Op.Txn([Compare.Absent("b")], [Op.Delete("a")], [Op.Put("c", "deep")])], [Op.Put("b", "other")]);
+        var nested = Op.Txn(
+            [Compare.Value("a").Equal(5)],
+            [Op.Put("b", "five"), inner, Op.Txn([Compare.Absent("b")], [Op.Delete("a")], [Op.Put("c", "deep")])],
+            [Op.Put("b", "other")]);
 
         var result = await Store.Txn().If(Compare.Absent("a")).Then(outer, nested).CommitAsync();
 

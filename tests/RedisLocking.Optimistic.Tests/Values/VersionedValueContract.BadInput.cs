@@ -11,13 +11,15 @@ public abstract partial class VersionedValueContract<TFixture>
         await Store.PutAsync("large", largest);
         (await Store.GetAsync<string>("large"))!.Value.Length.ShouldBe(largest.Length);
 
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.PutAsync("large", largest + "x"))).Message.ShouldContain("'large' has 1,048,577 bytes");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.PutAsync("large", largest + "x")))
+            .Message.ShouldContain("'large' has 1,048,577 bytes");
     }
 
     [Fact]
     public async Task An_expected_version_below_0_is_refused()
     {
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", 1, -1))).Message.ShouldContain("or 0 if the entry must not exist");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", 1, -1)))
+            .Message.ShouldContain("or 0 if the entry must not exist");
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", new Account { Version = -1 }));
         (await Store.GetAsync<int>("a")).ShouldBeNull();
     }
@@ -32,7 +34,8 @@ public abstract partial class VersionedValueContract<TFixture>
 
     [Fact]
     public async Task A_key_that_a_batch_names_twice_is_named() =>
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("a", 2)]))).Message.ShouldContain("'a' occurs 2 times");
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("a", 2)])))
+            .Message.ShouldContain("'a' occurs 2 times");
 
     [Fact]
     public async Task A_call_that_is_cancelled_before_it_is_made_changes_nothing()
@@ -46,6 +49,7 @@ public abstract partial class VersionedValueContract<TFixture>
     {
         await Store.PutAsync("name", "Ann");
 
-        (await Should.ThrowAsync<JsonException>(async () => await Store.GetAsync<int>("name"))).Message.ShouldStartWith("The value of 'name' cannot be read as Int32: ");
+        (await Should.ThrowAsync<JsonException>(async () => await Store.GetAsync<int>("name")))
+            .Message.ShouldStartWith("The value of 'name' cannot be read as Int32: ");
     }
 }

@@ -55,13 +55,15 @@ public abstract partial class VersionedValueContract<TFixture>
         var versions = await Store.ChangeAllAsync([EntryChange.Put("one", one), EntryChange.Put("other", other)]);
 
         versions.ShouldBe([one.Version, other.Version]);
-        await Should.ThrowAsync<VersionConflictException>(async () => await Store.ChangeAllAsync([EntryChange.Put("one", one), EntryChange.Put("other", new Account())]));
+        await Should.ThrowAsync<VersionConflictException>(
+            async () => await Store.ChangeAllAsync([EntryChange.Put("one", one), EntryChange.Put("other", new Account())]));
     }
 
     [Fact]
     public async Task A_property_that_cannot_carry_a_version_is_named()
     {
-        (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TwoVersions()))).Message.ShouldContain("TwoVersions has 2");
+        (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TwoVersions())))
+            .Message.ShouldContain("TwoVersions has 2");
         (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TextVersion())))
             .Message.ShouldContain("TextVersion.Version is of type String");
     }

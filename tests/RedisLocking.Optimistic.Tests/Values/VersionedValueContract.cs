@@ -65,7 +65,8 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     {
         var entry = await Store.PutAsync("a", 1);
 
-        (await Should.ThrowAsync<VersionConflictException>(async () => await Store.DeleteAsync("a", entry.Version + 1))).Current!.Version.ShouldBe(entry.Version);
+        (await Should.ThrowAsync<VersionConflictException>(async () => await Store.DeleteAsync("a", entry.Version + 1)))
+            .Current!.Version.ShouldBe(entry.Version);
         (await Store.DeleteAsync("a", entry.Version)).ShouldBeTrue();
         (await Store.DeleteAsync("a")).ShouldBeFalse();
         (await Store.GetAsync<int>("a")).ShouldBeNull();
@@ -107,7 +108,12 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
         await OtherStore.PutAsync("b", 2);
 
         var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Store.ChangeAllAsync(
-            [EntryChange.Put("a", 10, a.Version), EntryChange.Put("b", 10, b.Version), EntryChange.Put("c", 10, Expected.Absent), EntryChange.Delete("d", Expected.Present)]));
+            [
+                EntryChange.Put("a", 10, a.Version),
+                EntryChange.Put("b", 10, b.Version),
+                EntryChange.Put("c", 10, Expected.Absent),
+                EntryChange.Delete("d", Expected.Present),
+            ]));
 
         conflict.Conflicts.Select(one => one.Key).ShouldBe(["b", "d"]);
         (await Store.GetAllAsync<int>(["a", "b", "c"])).Select(entry => entry?.Value).ShouldBe([1, 2, null]);
@@ -155,7 +161,8 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
         (await Store.GetAsync<int>("b", Expected.Absent)).ShouldBeNull();
         await OtherStore.PutAsync("a", 2);
 
-        (await Should.ThrowAsync<VersionConflictException>(async () => await Store.GetAsync<int>("a", first.Version))).Current!.Version.ShouldBe(first.Version + 1);
+        (await Should.ThrowAsync<VersionConflictException>(async () => await Store.GetAsync<int>("a", first.Version)))
+            .Current!.Version.ShouldBe(first.Version + 1);
     }
 
     [Fact]

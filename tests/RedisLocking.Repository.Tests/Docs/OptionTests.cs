@@ -37,7 +37,8 @@ public sealed class OptionTests
     [Theory]
     [MemberData(nameof(Types))]
     public void The_table_has_every_option(Type options) =>
-        TableOf(options).Rows.Select(NameIn).Order(StringComparer.Ordinal).ShouldBe(PropertiesOf(options).Select(property => property.Name).Order(StringComparer.Ordinal));
+        TableOf(options).Rows.Select(NameIn).Order(StringComparer.Ordinal)
+            .ShouldBe(PropertiesOf(options).Select(property => property.Name).Order(StringComparer.Ordinal));
 
     [Theory]
     [MemberData(nameof(Types))]
@@ -67,7 +68,9 @@ public sealed class OptionTests
             var column = table.Header.ToList().IndexOf("allowed");
             foreach (var row in table.Rows.Where(_ => column > 0))
             {
-                if (row[column].Split(" to ") is not [var least, var most] || ParseValue(type, NameIn(row), least) is not { } low || ParseValue(type, NameIn(row), most) is not { } high)
+                if (row[column].Split(" to ") is not [var least, var most]
+                    || ParseValue(type, NameIn(row), least) is not { } low
+                    || ParseValue(type, NameIn(row), most) is not { } high)
                     continue;
                 var (below, above) = (Step(low, -1), Step(high, 1));
                 Accepts(type, NameIn(row), low, check!).ShouldBeTrue($"{type.Name}.{NameIn(row)} = {low}");

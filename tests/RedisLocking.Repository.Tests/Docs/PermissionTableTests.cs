@@ -19,7 +19,13 @@ public sealed partial class PermissionTableTests
     [Fact]
     public void The_first_row_has_the_commands_of_mutexes() =>
         Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes)).Except(Sent).Concat(InPlaceOfTime).Order(StringComparer.Ordinal)
-            .ShouldBe(CommandsOf("src/RedisLocking/Scripting", "src/RedisLocking/Mutexes", "src/RedisLocking/Waiting", "src/RedisLocking/Sessions", "src/RedisLocking/Quorum").Order(StringComparer.Ordinal));
+            .ShouldBe(
+                CommandsOf(
+                    "src/RedisLocking/Scripting",
+                    "src/RedisLocking/Mutexes",
+                    "src/RedisLocking/Waiting",
+                    "src/RedisLocking/Sessions",
+                    "src/RedisLocking/Quorum").Order(StringComparer.Ordinal));
 
     [Theory]
     [InlineData("readers-writer locks", "src/RedisLocking/Permits", "src/RedisLocking/MultiLocks")]
@@ -37,14 +43,17 @@ public sealed partial class PermissionTableTests
     [Fact]
     public void The_line_has_what_locks_of_every_kind_need() =>
         DocumentedPermissions.Line.Order(StringComparer.Ordinal)
-            .ShouldBe(new[] { DocumentedPermissions.Mutexes, "readers-writer locks", "administration", "elections" }.SelectMany(DocumentedPermissions.Row).Distinct().Order(StringComparer.Ordinal));
+            .ShouldBe(
+                new[] { DocumentedPermissions.Mutexes, "readers-writer locks", "administration", "elections" }.SelectMany(DocumentedPermissions.Row)
+                    .Distinct().Order(StringComparer.Ordinal));
 
     private static IEnumerable<string> CommandsOf(params string[] folders) =>
         folders.SelectMany(folder => RepositoryFiles.Find(folder, "*.lua"))
             .SelectMany(path => Called().Matches(RepositoryFiles.Read(path)))
             .Select(call => call.Groups["name"].Value.ToLowerInvariant()).Concat(folders.Intersect(Scanning).Select(_ => "scan")).Distinct();
 
-    private static IEnumerable<string> Granted(IEnumerable<string> rules) => rules.Where(rule => rule.StartsWith('+') && rule[1] != '@').Select(rule => rule[1..]);
+    private static IEnumerable<string> Granted(IEnumerable<string> rules) =>
+        rules.Where(rule => rule.StartsWith('+') && rule[1] != '@').Select(rule => rule[1..]);
 
     [GeneratedRegex(@"\bp?call\('(?<name>[A-Za-z]+)'", RegexOptions.ExplicitCapture)]
     private static partial Regex Called();

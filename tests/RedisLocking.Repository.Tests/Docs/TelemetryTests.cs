@@ -27,7 +27,8 @@ public sealed partial class TelemetryTests
     public void Every_value_of_a_tag_is_in_the_page()
     {
         var page = RepositoryFiles.Read(Page);
-        var values = Constant().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockResults.cs")).Select(match => match.Groups["value"].Value).ToList();
+        var values = Constant().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockResults.cs"))
+            .Select(match => match.Groups["value"].Value).ToList();
 
         values.Count.ShouldBeGreaterThan(10);
         values.Where(value => !page.Contains($"`{value}`", StringComparison.Ordinal)).ShouldBeEmpty();

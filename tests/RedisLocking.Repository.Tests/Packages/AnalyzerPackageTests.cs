@@ -25,7 +25,10 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
             }
             """);
 
-        Reported(output).ShouldBe(["Program.cs(7,error RL0001", "Program.cs(8,warning RL0002", "Program.cs(10,warning RL0003", "Program.cs(11,warning RL0004"], ignoreOrder: true, output);
+        Reported(output).ShouldBe(
+            ["Program.cs(7,error RL0001", "Program.cs(8,warning RL0002", "Program.cs(10,warning RL0003", "Program.cs(11,warning RL0004"],
+            ignoreOrder: true,
+            output);
     }
 
     [Fact]

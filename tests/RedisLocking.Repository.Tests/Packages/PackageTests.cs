@@ -76,7 +76,8 @@ public sealed class PackageTests(PackedClone clone)
     {
         await using var archive = clone.Open("RedisLocking");
 
-        (await Nuspec.ReadAsync(archive)).Dependencies["StackExchange.Redis"].ShouldBe(ProjectFile.Read("Directory.Packages.props").Property("LeastStackExchangeRedisVersion"));
+        (await Nuspec.ReadAsync(archive))
+            .Dependencies["StackExchange.Redis"].ShouldBe(ProjectFile.Read("Directory.Packages.props").Property("LeastStackExchangeRedisVersion"));
     }
 
     [Theory]
@@ -113,7 +114,8 @@ public sealed class PackageTests(PackedClone clone)
 
         foreach (var (folder, dialect) in new[]
         {
-            ("postgresql", SqlFenceDialect.PostgreSql), ("mysql", SqlFenceDialect.MySql), ("sqlite", SqlFenceDialect.Sqlite), ("sqlserver", SqlFenceDialect.SqlServer),
+            ("postgresql", SqlFenceDialect.PostgreSql), ("mysql", SqlFenceDialect.MySql), ("sqlite", SqlFenceDialect.Sqlite),
+            ("sqlserver", SqlFenceDialect.SqlServer),
         })
         {
             (await ReadAsync(archive, $"sql/{folder}/lock_fence.sql")).ShouldBe(new SqlFence(dialect: dialect).CreateTableScript);

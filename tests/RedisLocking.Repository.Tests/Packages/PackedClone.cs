@@ -106,7 +106,10 @@ public sealed class PackedClone : IAsyncLifetime
     {
         var configuration = typeof(PackedClone).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
         var pack = QuickStart.Pack.Replace("../RedisLocking", "\"$REPOSITORY\"", StringComparison.Ordinal);
-        return RunAsync(application, $"{pack} --no-build --configuration {configuration}", new() { ["Version"] = Version, ["REPOSITORY"] = RepositoryFiles.Root });
+        return RunAsync(
+            application,
+            $"{pack} --no-build --configuration {configuration}",
+            new() { ["Version"] = Version, ["REPOSITORY"] = RepositoryFiles.Root });
     }
 
     // The clone includes uncommitted changes, so a change can be tested before it's committed.
@@ -114,7 +117,9 @@ public sealed class PackedClone : IAsyncLifetime
     {
         var origin = Path.Combine(_folder.FullName, "origin.git");
         var git = $"git --git-dir={origin} --work-tree=.";
-        await RunAsync(RepositoryFiles.Root, $"git init --quiet --bare {origin} && {git} add --all && {git} -c user.name=Tests -c user.email=tests@localhost commit --quiet --message Snapshot");
+        await RunAsync(
+            RepositoryFiles.Root,
+            $"git init --quiet --bare {origin} && {git} add --all && {git} -c user.name=Tests -c user.email=tests@localhost commit --quiet --message Snapshot");
         await RunAsync(_folder.FullName, $"git clone --quiet file://{origin} RedisLocking");
 
         // Skip the analyzers. They already ran when the tests were built, and they take half of the build time.

@@ -52,7 +52,9 @@ public sealed class QuickStartTests(PackedClone clone)
         {
             var project = Path.Combine(folder, $"{name}.csproj");
             var reference = $"""  <ItemGroup><PackageReference Include="StackExchange.Redis" Version="{client}" /></ItemGroup>""";
-            await File.WriteAllTextAsync(project, (await File.ReadAllTextAsync(project)).Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
+            await File.WriteAllTextAsync(
+                project,
+                (await File.ReadAllTextAsync(project)).Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
         }
 
         await clone.AddSourceAsync(folder);

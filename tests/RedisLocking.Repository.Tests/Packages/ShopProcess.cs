@@ -20,7 +20,9 @@ internal sealed partial class ShopProcess : IAsyncDisposable
         var shop = new ShopProcess(assembly, redis);
         try
         {
-            await Eventually.BecomesTrueAsync(() => shop._process.HasExited || ListeningOn().IsMatch(shop._process.Log), "the application is listening or has exited");
+            await Eventually.BecomesTrueAsync(
+                () => shop._process.HasExited || ListeningOn().IsMatch(shop._process.Log),
+                "the application is listening or has exited");
             var listening = ListeningOn().Match(shop._process.Log);
             listening.Success.ShouldBeTrue(shop._process.Log);
             shop._http.BaseAddress = new Uri(listening.Groups["address"].Value);

@@ -27,7 +27,8 @@ public sealed partial class PackageVersionTests
 
     [Fact]
     public void Every_pin_is_one_exact_version() =>
-        Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)")).ShouldAllBe(pin => Exact().IsMatch(pin.Value));
+        Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
+            .ShouldAllBe(pin => Exact().IsMatch(pin.Value));
 
     [Theory]
     [InlineData("LeastStackExchangeRedisVersion")]

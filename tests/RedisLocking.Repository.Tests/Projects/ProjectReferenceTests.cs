@@ -22,8 +22,16 @@ public sealed class ProjectReferenceTests
         ["RedisLocking.Analyzers"] = [],
         ["RedisLocking.Analyzers.CodeFixes"] = ["RedisLocking.Analyzers"],
         ["RedisLocking.Optimistic"] = ["RedisLocking", "RedisLocking.Core", "RedisLocking.Abstractions"],
-        ["RedisLocking.Server"] = ["RedisLocking", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Core", "RedisLocking.Abstractions"],
-        ["RedisLocking.Cli"] = ["RedisLocking", "RedisLocking.Hosting", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.Server"] =
+        [
+            "RedisLocking", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Core",
+            "RedisLocking.Abstractions",
+        ],
+        ["RedisLocking.Cli"] =
+        [
+            "RedisLocking", "RedisLocking.Hosting", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore",
+            "RedisLocking.Core", "RedisLocking.Abstractions",
+        ],
     };
 
     public static TheoryData<string> Projects => [.. ProjectFile.ReadAll("src").Select(project => project.Path)];

@@ -12,7 +12,8 @@ public sealed class JoinedScriptTests
     // KEYS is writable, because Lifetimes/remove.lua appends the keys that it finds. The ignored warnings are unused names (2, 31), because a script
     // uses only part of each file; shadowing (4), which overrides rely on; and formatting (6).
     private const string Luacheck =
-        "luacheck . --no-config --no-color --formatter plain --codes --std lua51 --globals KEYS --read-globals redis ARGV struct cmsgpack cjson bit --ignore '2..' '31.' '4..' '6..'";
+        "luacheck . --no-config --no-color --formatter plain --codes --std lua51 --globals KEYS --read-globals redis ARGV struct cmsgpack cjson bit "
+        + "--ignore '2..' '31.' '4..' '6..'";
 
     [Fact]
     public void The_variants_of_scripts_are_checked_too()
@@ -67,7 +68,9 @@ public sealed class JoinedScriptTests
                 await File.WriteAllTextAsync(Path.Combine(folder.FullName, $"{index}-{name.Replace('/', '-')}"), text, TestContext.Current.CancellationToken);
 
             var result = await CommandLine.TryRunAsync(folder.FullName, Luacheck, new Dictionary<string, string>());
-            result.ExitCode.ShouldNotBe(CommandNotFound, "This test needs the program luacheck: 'apt-get install lua-check' on Debian and Ubuntu, 'brew install luacheck' on macOS.");
+            result.ExitCode.ShouldNotBe(
+                CommandNotFound,
+                "This test needs the program luacheck: 'apt-get install lua-check' on Debian and Ubuntu, 'brew install luacheck' on macOS.");
             return result;
         }
         finally

@@ -37,7 +37,12 @@ internal static class JoinedScripts
         }
 
         // Only LoadGranting defines the constant that these files read.
-        return [.. scripts.Select(script => script.Item1 is "Scripting/heldoff.lua" or "HoldOffs/firstuse.lua" or "HoldOffs/begin.lua" ? (script.Item1, "local HOLD_OFF = 0 " + script.Item2) : script).Distinct()];
+        return [.. scripts.Select(DefineHoldOff).Distinct()];
+
+        static (string, string) DefineHoldOff((string Name, string Text) script) =>
+            script.Name is "Scripting/heldoff.lua" or "HoldOffs/firstuse.lua" or "HoldOffs/begin.lua"
+                ? (script.Name, "local HOLD_OFF = 0 " + script.Text)
+                : script;
     }
 
     private static bool TakesHoldOff(MethodInfo method) => HasScript(method.ReturnType) && method.GetParameters() is [{ Name: "holdOff" }];

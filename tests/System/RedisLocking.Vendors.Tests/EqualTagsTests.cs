@@ -15,7 +15,9 @@ public sealed class EqualTagsTests(VendorServers servers) : FeatureChecks(server
             await (await kind.AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
         var keys = (await FirstPrimary.CliAsync("KEYS", "counted:*")).Texts;
-        keys.ShouldBe(["counted:token:{a}:expiring", "counted:token:{b}:expiring", "counted:token:{c}:expiring", "counted:token:{%7Bd%7D}:expiring"], ignoreOrder: true);
+        keys.ShouldBe(
+            ["counted:token:{a}:expiring", "counted:token:{b}:expiring", "counted:token:{c}:expiring", "counted:token:{%7Bd%7D}:expiring"],
+            ignoreOrder: true);
         foreach (var key in keys)
             (await FirstPrimary.CliAsync("TTL", key!)).Number.ShouldBeInRange(1, 600);
     }

@@ -39,7 +39,8 @@ public abstract partial class FeatureChecks
         var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
         var second = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
 
-        var victim = await Task.WhenAny(first.Start(() => locks.Mutex("b").AcquireAsync(Long)), second.Start(() => others.Mutex("a").AcquireAsync(Long))).WithPatience();
+        var victim = await Task.WhenAny(first.Start(() => locks.Mutex("b").AcquireAsync(Long)), second.Start(() => others.Mutex("a").AcquireAsync(Long)))
+            .WithPatience();
 
         (await Should.ThrowAsync<LockDeadlockException>(victim)).Cycle.Count.ShouldBe(2);
     }

@@ -50,7 +50,8 @@ public abstract partial class FeatureChecks
 
             (await detached.ReleaseAsync()).ShouldBeTrue();
 
-            (await others.Administration.FindAsync(kind.Name)).ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(Long / 2);
+            (await others.Administration.FindAsync(kind.Name))
+                .ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(Long / 2);
             await others.Administration.ForceReleaseAsync(kind.Name);
             await (await waiting.WithPatience()).DisposeAsync();
             (await kind.TryAcquireAsync()).ShouldBeNull();
@@ -58,5 +59,6 @@ public abstract partial class FeatureChecks
     }
 
     private async Task<long> CountNativeDeletesAsync() =>
-        (await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats")))).Sum(reply => CommandStatistics.NativeDeletes(reply.Text!));
+        (await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats"))))
+            .Sum(reply => CommandStatistics.NativeDeletes(reply.Text!));
 }

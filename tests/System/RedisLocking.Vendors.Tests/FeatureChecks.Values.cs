@@ -62,7 +62,8 @@ public abstract partial class FeatureChecks
         await store.PutAsync("{node}:lease", 1, Lifetime.Of(lease));
         if (profile == VendorProfile.EqualTags)
         {
-            (await Should.ThrowAsync<StoreUnavailableException>(() => store.PutAsync("{node}:session", 1, Lifetime.Of(session)).AsTask())).Message.ShouldContain("CROSSSLOT");
+            (await Should.ThrowAsync<StoreUnavailableException>(() => store.PutAsync("{node}:session", 1, Lifetime.Of(session)).AsTask()))
+                .Message.ShouldContain("CROSSSLOT");
             await store.PutAsync("{node}:session", 1, Lifetime.Of(lease));
         }
         else

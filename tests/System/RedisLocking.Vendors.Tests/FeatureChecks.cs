@@ -38,7 +38,13 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     }
 
     private protected RedisVersionedStore OpenStore(string? partition = null) =>
-        Keep(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = $"{_prefix}-store", Partition = partition, OperationDeadline = Generous }));
+        Keep(new RedisVersionedStore(new RedisStoreOptions
+        {
+            ConnectionString = _vendor.ConnectionString,
+            KeyPrefix = $"{_prefix}-store",
+            Partition = partition,
+            OperationDeadline = Generous,
+        }));
 
     /// <summary>Opens a store for the entries of one group. It uses a partition only if the server requires one.</summary>
     private RedisVersionedStore OpenStoreFor(string group) => OpenStore(profile == VendorProfile.EqualTags ? group : null);
@@ -63,7 +69,9 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     private static async Task<Task<ILockLease>> QueueAsync(RedisLockProvider locks, IDistributedLock taken)
     {
         var wait = OutsideOfTheFlow.RunAsync(() => taken.AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => wait.IsCompleted || await locks.Administration.FindAsync(taken.Name) is { Waiters: 1 }, "the waiter is in the queue");
+        await Eventually.BecomesTrueAsync(
+            async () => wait.IsCompleted || await locks.Administration.FindAsync(taken.Name) is { Waiters: 1 },
+            "the waiter is in the queue");
         if (wait.IsCompleted)
             Assert.Fail($"The lock '{(await wait).Name}' was granted although it is held.");
         return wait;

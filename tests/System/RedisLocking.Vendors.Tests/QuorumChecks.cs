@@ -5,15 +5,22 @@ namespace RedisLocking.Vendors.Tests;
 /// <summary>Tests a quorum of three databases for each single-endpoint profile. The quorum provider rejects sharded databases.</summary>
 public sealed class QuorumChecks
 {
-    public static TheoryData<string> Profiles => [.. VendorProfile.All.Where(profile => profile.Topology == VendorTopology.OneServer).Select(profile => profile.Name)];
+    public static TheoryData<string> Profiles =>
+        [.. VendorProfile.All.Where(profile => profile.Topology == VendorTopology.OneServer).Select(profile => profile.Name)];
 
     [Theory]
     [MemberData(nameof(Profiles))]
     public async Task A_quorum_has_one_holder_also_after_a_majority_has_restarted(string profileName)
     {
         var profile = VendorProfile.All.Single(profile => profile.Name == profileName);
-        await using VendorRedis first = await VendorRedis.StartAsync(profile), second = await VendorRedis.StartAsync(profile), third = await VendorRedis.StartAsync(profile);
-        var options = new RedisLockOptions { Quorum = [first.ConnectionString, second.ConnectionString, third.ConnectionString], OperationDeadline = TimeSpan.FromSeconds(30) };
+        await using var first = await VendorRedis.StartAsync(profile);
+        await using var second = await VendorRedis.StartAsync(profile);
+        await using var third = await VendorRedis.StartAsync(profile);
+        var options = new RedisLockOptions
+        {
+            Quorum = [first.ConnectionString, second.ConnectionString, third.ConnectionString],
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        };
         using RedisQuorumLockProvider locks = new(options), others = new(options);
         if (profile.HasSlots)
         {

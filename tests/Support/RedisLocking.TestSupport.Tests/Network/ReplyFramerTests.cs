@@ -6,7 +6,10 @@ namespace RedisLocking.TestSupport.Tests.Network;
 public sealed class ReplyFramerTests
 {
     private static readonly string[] Replies =
-        ["+OK\r\n", "$-1\r\n", "$7\r\n-ERR\r\n\u00ff\r\n", "*0\r\n", "*2\r\n*1\r\n:1\r\n$0\r\n\r\n", "%1\r\n+key\r\n=7\r\ntxt:a\r\n\r\n", ">2\r\n_\r\n#t\r\n", "-ERR no\r\n"];
+        [
+            "+OK\r\n", "$-1\r\n", "$7\r\n-ERR\r\n\u00ff\r\n", "*0\r\n", "*2\r\n*1\r\n:1\r\n$0\r\n\r\n", "%1\r\n+key\r\n=7\r\ntxt:a\r\n\r\n",
+            ">2\r\n_\r\n#t\r\n", "-ERR no\r\n",
+        ];
 
     [Theory]
     [InlineData(1)]

@@ -31,7 +31,8 @@ public sealed class VendorRuleTests
 
         (await ErrorAsync(redis, "EVAL", "redis.call('time') return 1", "0")).ShouldContain("not allowed from script");
         (await redis.SendAsync("EVAL", "return { redis.pcall('TIME').err }", "0")).Texts.ShouldBe(["ERR This Redis command is not allowed from script"]);
-        (await redis.SendAsync("EVAL", "local call = redis.call return { tostring(pcall(call, 'TIME')), call('ECHO', 'on') }", "0")).Texts.ShouldBe(["false", "on"]);
+        (await redis.SendAsync("EVAL", "local call = redis.call return { tostring(pcall(call, 'TIME')), call('ECHO', 'on') }", "0"))
+            .Texts.ShouldBe(["false", "on"]);
         (await redis.SendAsync("TIME")).Items.Count.ShouldBe(2);
     }
 
@@ -103,7 +104,11 @@ public sealed class VendorRuleTests
         await using var vendor = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         await using var redis = await vendor.ConnectAsync();
 
-        var errors = await redis.SendAsync("EVAL", start + "return { redis.pcall('MGET', 'a').err or 'none', redis.pcall('MGET', 'a', 'b').err or 'none' }", "1", "a");
+        var errors = await redis.SendAsync(
+            "EVAL",
+            start + "return { redis.pcall('MGET', 'a').err or 'none', redis.pcall('MGET', 'a', 'b').err or 'none' }",
+            "1",
+            "a");
 
         errors.Texts.ShouldBe(["none", isAllowed ? "none" : "ERR script tried accessing undeclared key, key: b"]);
     }

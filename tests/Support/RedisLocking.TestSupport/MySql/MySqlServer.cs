@@ -20,7 +20,8 @@ public sealed class MySqlServer : IAsyncDisposable
     public bool IsMariaDb => (File.ResolveLinkTarget(_program, returnFinalTarget: true)?.Name ?? Path.GetFileName(_program)) == "mariadbd";
 
     /// <summary>Gets an administrator connection string, without a database, for MySqlConnector and MySql.Data.</summary>
-    public string ConnectionString => $"Server=127.0.0.1;Port={Port.ToString(CultureInfo.InvariantCulture)};User ID=root;SslMode=Disabled;AllowPublicKeyRetrieval=true";
+    public string ConnectionString =>
+        $"Server=127.0.0.1;Port={Port.ToString(CultureInfo.InvariantCulture)};User ID=root;SslMode=Disabled;AllowPublicKeyRetrieval=true";
 
     /// <summary>Starts a server and waits until it accepts connections.</summary>
     /// <exception cref="InvalidOperationException">The server isn't installed or failed to start.</exception>
@@ -31,7 +32,9 @@ public sealed class MySqlServer : IAsyncDisposable
         {
             await server.InitializeAsync();
             server.Port = LoopbackPort.Pick();
-            await server.RunAsync($"--port={server.Port.ToString(CultureInfo.InvariantCulture)}", (log, _) => log.Contains("ready for connections", StringComparison.Ordinal));
+            await server.RunAsync(
+                $"--port={server.Port.ToString(CultureInfo.InvariantCulture)}",
+                (log, _) => log.Contains("ready for connections", StringComparison.Ordinal));
             return server;
         }
         catch
@@ -51,7 +54,10 @@ public sealed class MySqlServer : IAsyncDisposable
 
     private static string FindProgram()
     {
-        string[] folders = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries), "/usr/sbin"];
+        string[] folders =
+        [
+            .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries), "/usr/sbin",
+        ];
         return folders.SelectMany(folder => new[] { Path.Combine(folder, "mariadbd"), Path.Combine(folder, "mysqld") }).FirstOrDefault(File.Exists)
             ?? throw new InvalidOperationException(
                 "These tests run against a real MariaDB or MySQL, and neither mariadbd nor mysqld was found on this machine. Install one: " +
@@ -95,8 +101,9 @@ public sealed class MySqlServer : IAsyncDisposable
     // The data is discarded after the test run, so disk synchronization is disabled.
     private IEnumerable<string> Settings() =>
     [
-        "--no-defaults", $"--user={Environment.UserName}", $"--datadir={_directory}/data", $"--tmpdir={_directory}", $"--socket={_directory}/socket", "--bind-address=127.0.0.1",
-        "--max-connections=500", "--character-set-server=utf8mb4", "--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M",
+        "--no-defaults", $"--user={Environment.UserName}", $"--datadir={_directory}/data", $"--tmpdir={_directory}", $"--socket={_directory}/socket",
+        "--bind-address=127.0.0.1", "--max-connections=500", "--character-set-server=utf8mb4",
+        "--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M",
         "--innodb-file-per-table=0", "--innodb-use-native-aio=0", "--performance-schema=0",
         .. IsMariaDb ? ["--skip-grant-tables", "--innodb-log-file-size=8M", "--debug-no-sync"] : new[] { "--mysqlx=0", "--skip-log-bin" },
     ];

@@ -18,5 +18,6 @@ public sealed class ReplyEdits : IConnectionRewriter
 
     // On the loopback interface, a short reply arrives in a single read.
     ReadOnlyMemory<byte> IConnectionRewriter.RewriteReplies(ReadOnlyMemory<byte> bytes) =>
-        Encoding.Latin1.GetBytes(_edits.Aggregate(Encoding.Latin1.GetString(bytes.Span), (text, edit) => text.Replace(edit.From, edit.To, StringComparison.Ordinal)));
+        Encoding.Latin1.GetBytes(
+            _edits.Aggregate(Encoding.Latin1.GetString(bytes.Span), (text, edit) => text.Replace(edit.From, edit.To, StringComparison.Ordinal)));
 }

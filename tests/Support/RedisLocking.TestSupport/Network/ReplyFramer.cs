@@ -33,7 +33,8 @@ internal sealed class ReplyFramer
                 return null;
 
             var kind = text[position];
-            if ("$=!*~>%".Contains(kind, StringComparison.Ordinal) && int.Parse(text.AsSpan((position + 1)..(next - 2)), CultureInfo.InvariantCulture) is var length and >= 0)
+            if ("$=!*~>%".Contains(kind, StringComparison.Ordinal)
+                && int.Parse(text.AsSpan((position + 1)..(next - 2)), CultureInfo.InvariantCulture) is var length and >= 0)
             {
                 if (kind is '$' or '=' or '!')
                     next += length + 2;

@@ -21,13 +21,19 @@ internal static class PostgresProgram
     /// <summary>Runs a program and waits for it to exit.</summary>
     public static async Task RunAsync(string directory, IReadOnlyList<string> command, TimeSpan patience)
     {
-        var start = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = directory, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(command[0], command.Skip(1))
+        {
+            WorkingDirectory = directory,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync().WaitAsync(patience);
         if (process.ExitCode != 0)
-            throw new InvalidOperationException($"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{await output}{await errors}");
+            throw new InvalidOperationException(
+                $"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{await output}{await errors}");
     }
 
     /// <summary>Makes the user that runs the programs the owner of a directory.</summary>

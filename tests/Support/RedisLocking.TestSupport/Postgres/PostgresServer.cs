@@ -35,7 +35,8 @@ public sealed class PostgresServer : IAsyncDisposable
             await PostgresProgram.OwnAsync(server._directory, Patience.ForWork);
             await PostgresProgram.RunAsync(
                 server._directory,
-                PostgresProgram.Command(server._initdb, "--pgdata", "data", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync"),
+                PostgresProgram.Command(
+                    server._initdb, "--pgdata", "data", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync"),
                 Patience.ForWork);
             for (var attempt = 1; attempt <= 10; attempt++)
             {

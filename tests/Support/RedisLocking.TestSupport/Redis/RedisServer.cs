@@ -147,7 +147,8 @@ public sealed class RedisServer : IAsyncDisposable
                 return false;
 
             var info = await connection.SendAsync("INFO", "server");
-            return info.Text!.Contains($"process_id:{ProcessId}\r\n", StringComparison.Ordinal) || info.Text.Contains("garnet_version:", StringComparison.Ordinal);
+            return info.Text!.Contains($"process_id:{ProcessId}\r\n", StringComparison.Ordinal)
+                || info.Text.Contains("garnet_version:", StringComparison.Ordinal);
         }
         catch (Exception notYet) when (notYet is SocketException or IOException or RedisErrorException)
         {
@@ -158,7 +159,11 @@ public sealed class RedisServer : IAsyncDisposable
     private IEnumerable<string> Arguments()
     {
         if (_options.SentinelConfiguration is { } lines)
-            return [WriteOnce(lines), "--port", Port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--dir", _directory, .. _options.ExtraArguments, "--sentinel"];
+            return
+            [
+                WriteOnce(lines), "--port", Port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--dir", _directory,
+                .. _options.ExtraArguments, "--sentinel",
+            ];
 
         string[] arguments =
         [

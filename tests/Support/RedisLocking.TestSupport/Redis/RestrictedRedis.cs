@@ -37,7 +37,8 @@ public sealed class RestrictedRedis : IAsyncDisposable
     public async Task<IReadOnlyList<string>> RefusedAsync(params string[] prefixes)
     {
         var log = (await Administrator.SendAsync("ACL", "LOG")).Items.Select(entry => entry.ToString());
-        return [.. log.Where(entry => entry.Contains("lua", StringComparison.Ordinal) || prefixes.Any(prefix => entry.Contains(prefix, StringComparison.Ordinal)))];
+        return [.. log.Where(entry => entry.Contains("lua", StringComparison.Ordinal)
+            || prefixes.Any(prefix => entry.Contains(prefix, StringComparison.Ordinal)))];
     }
 
     /// <summary>Stops the server.</summary>

@@ -85,7 +85,9 @@ public sealed class RedisCluster : IAsyncDisposable
     {
         // After a failover, a primary discovers its new replica only through gossip.
         RedisReply replicas = null!;
-        await Eventually.BecomesTrueAsync(async () => (replicas = await primary.CliAsync("CLUSTER", "REPLICAS", _ids[primary])).Items.Count > 0, "a primary knows its replica");
+        await Eventually.BecomesTrueAsync(
+            async () => (replicas = await primary.CliAsync("CLUSTER", "REPLICAS", _ids[primary])).Items.Count > 0,
+            "a primary knows its replica");
         var id = replicas.Texts.Single()!.Split(' ')[0];
         return _nodes.Single(node => _ids[node] == id);
     }
@@ -155,7 +157,8 @@ public sealed class RedisCluster : IAsyncDisposable
         var said = 0L;
         foreach (var node in _nodes)
         {
-            var line = (await node.CliAsync("INFO", "errorstats")).Text!.Split("\r\n").FirstOrDefault(line => line.StartsWith(Counted, StringComparison.Ordinal));
+            var line = (await node.CliAsync("INFO", "errorstats")).Text!.Split("\r\n")
+                .FirstOrDefault(line => line.StartsWith(Counted, StringComparison.Ordinal));
             said += line is null ? 0 : long.Parse(line[Counted.Length..], CultureInfo.InvariantCulture);
         }
 
@@ -175,7 +178,8 @@ public sealed class RedisCluster : IAsyncDisposable
         {
             ExtraArguments =
             [
-                "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", Text((int)timeout.TotalMilliseconds), "--cluster-announce-ip", "127.0.0.1",
+                "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", Text((int)timeout.TotalMilliseconds),
+                "--cluster-announce-ip", "127.0.0.1",
                 "--cluster-require-full-coverage", "no", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
             ],
         });

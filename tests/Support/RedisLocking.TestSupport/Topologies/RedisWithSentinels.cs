@@ -40,7 +40,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     public string ConnectionString => string.Join(',', _servers.Select(server => server.Endpoint));
 
     /// <summary>Gets a connection string that makes the client query the Sentinels for the primary.</summary>
-    public string SentinelConnectionString => $"{string.Join(',', _sentinels.Select(sentinel => sentinel.Endpoint))},serviceName={ServiceName}{(_password is null ? "" : $",password={_password}")}";
+    public string SentinelConnectionString =>
+        $"{string.Join(',', _sentinels.Select(sentinel => sentinel.Endpoint))},serviceName={ServiceName}{(_password is null ? "" : $",password={_password}")}";
 
     /// <summary>Starts the topology, and waits until the replicas are connected and the Sentinels have discovered all nodes.</summary>
     /// <param name="password">The password for the servers, or null.</param>
@@ -165,7 +166,11 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { Password = _password, ExtraArguments = common }));
         var primary = Text(Primary.Port);
         for (var replica = 0; replica < 2; replica++)
-            _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { Password = _password, ExtraArguments = [.. common, "--replicaof", "127.0.0.1", primary] }));
+            _servers.Add(await RedisServer.StartAsync(new RedisServerOptions
+            {
+                Password = _password,
+                ExtraArguments = [.. common, "--replicaof", "127.0.0.1", primary],
+            }));
         foreach (var replica in _servers.Skip(1))
             await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
     }

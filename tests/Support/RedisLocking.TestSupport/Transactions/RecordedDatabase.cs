@@ -30,7 +30,12 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
             await before();
     }
 
-    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
+    public ValueTask<AnswerRecord> BeginAsync(
+        LockName name,
+        FencingToken token,
+        ReadOnlyMemory<byte> request,
+        TimeSpan keepFor,
+        CancellationToken cancellationToken = default) =>
         answers.BeginAsync(name, token, request, keepFor, cancellationToken);
 
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) => answers.FindAsync(name, cancellationToken);
@@ -62,8 +67,11 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
 
         public bool IsCommitted { get; private set; }
 
+        private static string GetStepName(ILockLease part) =>
+            part.Name.Value.StartsWith("idempotency:", StringComparison.Ordinal) ? "key" : part.Name.Value;
+
         public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default) =>
-            database.StepAsync($"{prefix}guard {string.Join('+', lease.Parts.DefaultIfEmpty(lease).Select(part => part.Name.Value.StartsWith("idempotency:", StringComparison.Ordinal) ? "key" : part.Name.Value))}");
+            database.StepAsync($"{prefix}guard {string.Join('+', lease.Parts.DefaultIfEmpty(lease).Select(GetStepName))}");
 
         public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
         {
@@ -90,11 +98,16 @@ internal sealed class FencedAttribute(string? database = null) : Attribute, IFen
 {
     public string? Database => database;
 
-    public void CheckSetUp(IServiceProvider services) => _ = services.GetService<RecordedDatabase>() ?? throw new InvalidOperationException("Register the database.");
+    public void CheckSetUp(IServiceProvider services) =>
+        _ = services.GetService<RecordedDatabase>() ?? throw new InvalidOperationException("Register the database.");
 
-    public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) => _ = answers as RecordedDatabase ?? throw new InvalidOperationException("Its answers are not read.");
+    public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) =>
+        _ = answers as RecordedDatabase ?? throw new InvalidOperationException("Its answers are not read.");
 
-    public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken = default) =>
+    public Task<TResult> RunAsync<TResult>(
+        IServiceProvider services,
+        Func<IFencedTransaction, Task<TResult>> work,
+        CancellationToken cancellationToken = default) =>
         services.GetRequiredService<RecordedDatabase>().RunAsync(database is null ? "" : $"{database} ", work);
 }
 

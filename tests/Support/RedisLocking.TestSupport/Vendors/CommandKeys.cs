@@ -6,7 +6,10 @@ namespace RedisLocking.TestSupport;
 internal static class CommandKeys
 {
     /// <summary>The commands whose arguments are all keys.</summary>
-    public static readonly string[] OnlyKeys = ["DEL", "EXISTS", "MGET", "SDIFF", "SINTER", "SUNION", "RENAME", "RENAMENX", "RPOPLPUSH", "TOUCH", "UNLINK", "WATCH"];
+    public static readonly string[] OnlyKeys =
+    [
+        "DEL", "EXISTS", "MGET", "SDIFF", "SINTER", "SUNION", "RENAME", "RENAMENX", "RPOPLPUSH", "TOUCH", "UNLINK", "WATCH",
+    ];
 
     /// <summary>The commands whose arguments alternate between keys and values.</summary>
     public static readonly string[] KeysAndValues = ["MSET", "MSETNX"];
@@ -14,7 +17,8 @@ internal static class CommandKeys
     /// <summary>The commands that have no keys. For commands in none of these lists, the first argument is the key.</summary>
     public static readonly string[] WithoutKeys =
     [
-        "ACL", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "KEYS", "PING", "PUBLISH", "PUBSUB", "SCAN", "SCRIPT", "SELECT", "WAIT",
+        "ACL", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "KEYS", "PING", "PUBLISH", "PUBSUB", "SCAN", "SCRIPT",
+        "SELECT", "WAIT",
     ];
 
     public static bool IsScript(string name) => name is "EVAL" or "EVALSHA" or "EVAL_RO" or "EVALSHA_RO";

@@ -8,7 +8,8 @@ namespace RedisLocking.TestSupport;
 /// <param name="rules">The rules to apply.</param>
 /// <param name="scripts">The wrapped scripts, which all connections share.</param>
 /// <param name="proxyPorts">A map from the port of each cluster node to the port of its proxy.</param>
-internal sealed partial class VendorConnection(IReadOnlyList<VendorRule> rules, ChangedScripts scripts, IReadOnlyDictionary<string, string> proxyPorts) : IConnectionRewriter
+internal sealed partial class VendorConnection(
+    IReadOnlyList<VendorRule> rules, ChangedScripts scripts, IReadOnlyDictionary<string, string> proxyPorts) : IConnectionRewriter
 {
     // This command is sent in place of a rejected command, so that the error arrives in order and aborts any transaction.
     private const string Unknown = "REFUSED-BY-VENDOR";
@@ -35,13 +36,19 @@ internal sealed partial class VendorConnection(IReadOnlyList<VendorRule> rules, 
         return RespRequest.Format(scripts.Rewrite(words));
     }
 
-    public ReadOnlyMemory<byte> RewriteReplies(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetBytes(string.Concat(_replies.Take(bytes.Span).Select(RewriteReply)));
+    public ReadOnlyMemory<byte> RewriteReplies(ReadOnlyMemory<byte> bytes) =>
+        Encoding.Latin1.GetBytes(string.Concat(_replies.Take(bytes.Span).Select(RewriteReply)));
 
     private VendorCall CallOf(string[] words)
     {
         var name = words[0].ToUpperInvariant();
         var subcommand = words.Length < 2 || CommandKeys.IsScript(name) ? "" : words[1].ToUpperInvariant();
-        return new VendorCall(name, subcommand, [.. CommandKeys.Of([name, .. words[1..]])], _isInTransaction, _isInTransaction || name == "WATCH" ? _keysOfTransaction : []);
+        return new VendorCall(
+            name,
+            subcommand,
+            [.. CommandKeys.Of([name, .. words[1..]])],
+            _isInTransaction,
+            _isInTransaction || name == "WATCH" ? _keysOfTransaction : []);
     }
 
     private void FollowTransaction(VendorCall call)
@@ -56,7 +63,8 @@ internal sealed partial class VendorConnection(IReadOnlyList<VendorRule> rules, 
     // A replaced hash or port has the same length as the original, so RESP length prefixes remain valid.
     private string RewriteReply(string reply)
     {
-        if (reply.StartsWith("-ERR unknown command", StringComparison.Ordinal) && reply.Contains(Unknown, StringComparison.Ordinal) && _errors.TryDequeue(out var error))
+        var isRejection = reply.StartsWith("-ERR unknown command", StringComparison.Ordinal) && reply.Contains(Unknown, StringComparison.Ordinal);
+        if (isRejection && _errors.TryDequeue(out var error))
             return $"-{error}\r\n";
 
         reply = Hash().Replace(reply, hash => scripts.ClientHash(hash.Value));

@@ -29,7 +29,18 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     private static readonly VendorRule[] RedisSoftware =
     [
         NoAdministration,
-        Refuse("ACL LOG", "CLIENT PAUSE", "CLIENT REPLY", "CLIENT TRACKING", "CLUSTER COUNTKEYSINSLOT", "CLUSTER GETKEYSINSLOT", "CLUSTER MYID", "CLUSTER REPLICAS", "CLUSTER SHARDS", "LASTSAVE", "ROLE"),
+        Refuse(
+            "ACL LOG",
+            "CLIENT PAUSE",
+            "CLIENT REPLY",
+            "CLIENT TRACKING",
+            "CLUSTER COUNTKEYSINSLOT",
+            "CLUSTER GETKEYSINSLOT",
+            "CLUSTER MYID",
+            "CLUSTER REPLICAS",
+            "CLUSTER SHARDS",
+            "LASTSAVE",
+            "ROLE"),
         RefuseInScripts("ACL", "INFO"),
     ];
 
@@ -56,7 +67,22 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     public static VendorProfile ElastiCacheServerless { get; } = new("elasticache-serverless", VendorTopology.ClusterOfOne,
     [
         .. ElastiCache.Rules,
-        Refuse("ACL LOG", "CLIENT ID", "CLIENT INFO", "CLIENT KILL", "CLIENT LIST", "FCALL", "FUNCTION", "KEYS", "LASTSAVE", "LATENCY", "MEMORY", "OBJECT", "PSUBSCRIBE", "SLOWLOG", "WAIT"),
+        Refuse(
+            "ACL LOG",
+            "CLIENT ID",
+            "CLIENT INFO",
+            "CLIENT KILL",
+            "CLIENT LIST",
+            "FCALL",
+            "FUNCTION",
+            "KEYS",
+            "LASTSAVE",
+            "LATENCY",
+            "MEMORY",
+            "OBJECT",
+            "PSUBSCRIBE",
+            "SLOWLOG",
+            "WAIT"),
         RefuseInScripts("TIME"),
         NoScriptWithoutKeys,
         OtherSlotsAreRefusedInScripts,
@@ -75,10 +101,16 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     /// Gets the profile for Redis Cloud and Azure Managed Redis (Enterprise policy) with multiple shards behind one endpoint
     /// (redis.io/docs/latest/operate/rs/databases/durability-ha/clustering).
     /// </summary>
-    public static VendorProfile RedisCloudSharded { get; } = new("redis-cloud-sharded", VendorTopology.OneServer, [.. RedisCloud.Rules, OneSlotForEachCall, OtherSlotsAreMissingInScripts]);
+    public static VendorProfile RedisCloudSharded { get; } = new(
+        "redis-cloud-sharded",
+        VendorTopology.OneServer,
+        [.. RedisCloud.Rules, OneSlotForEachCall, OtherSlotsAreMissingInScripts]);
 
     /// <summary>Gets the profile for Redis Cloud and Azure Managed Redis (OSS policy) with the OSS Cluster API. A node can have multiple shards.</summary>
-    public static VendorProfile RedisCloudCluster { get; } = new("redis-cloud-cluster", VendorTopology.Cluster, [.. RedisSoftware, OtherSlotsAreRefusedInScripts]);
+    public static VendorProfile RedisCloudCluster { get; } = new(
+        "redis-cloud-cluster",
+        VendorTopology.Cluster,
+        [.. RedisSoftware, OtherSlotsAreRefusedInScripts]);
 
     /// <summary>Gets the profile for Memorystore for Redis (cloud.google.com/memorystore/docs/redis/product-constraints).</summary>
     public static VendorProfile Memorystore { get; } = new("memorystore", VendorTopology.OneServer, [NoAdministration, Refuse("CLIENT", "CONFIG")]);
@@ -92,11 +124,15 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     public static VendorProfile EqualTags { get; } = new("equal-tags", VendorTopology.OneServer, [OneTagForEachCall, OtherSlotsAreMissingInScripts]);
 
     public static IReadOnlyList<VendorProfile> All { get; } =
-        [Standalone, Cluster, ElastiCache, ElastiCacheCluster, ElastiCacheServerless, AzureCache, RedisCloud, RedisCloudSharded, RedisCloudCluster, Memorystore, Dragonfly, EqualTags];
+        [
+            Standalone, Cluster, ElastiCache, ElastiCacheCluster, ElastiCacheServerless, AzureCache, RedisCloud, RedisCloudSharded, RedisCloudCluster,
+            Memorystore, Dragonfly, EqualTags,
+        ];
 
     /// <summary>Gets the profile for contract tests, which <c>REDIS_TEST_PROFILE</c> specifies. The default is <see cref="Standalone"/>.</summary>
     public static VendorProfile Chosen => Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE") is { Length: > 0 } name
-        ? All.FirstOrDefault(profile => profile.Name == name) ?? throw new InvalidOperationException($"There is no profile '{name}'. The profiles are: {string.Join(", ", All)}.")
+        ? All.FirstOrDefault(profile => profile.Name == name)
+            ?? throw new InvalidOperationException($"There is no profile '{name}'. The profiles are: {string.Join(", ", All)}.")
         : Standalone;
 
     /// <summary>Gets a value indicating whether the keys of one call must be in the same hash slot.</summary>

@@ -156,7 +156,8 @@ public sealed class VendorRedis : IAsyncDisposable
         foreach (var (primary, replica) in _primaries.Zip(_replicas))
         {
             await Eventually.BecomesTrueAsync(
-                async () => await replica.IsAsync("slave") && (await primary.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal),
+                async () => await replica.IsAsync("slave")
+                    && (await primary.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal),
                 "a replica follows its primary");
         }
     }

@@ -39,7 +39,8 @@ public sealed partial class VendorRule
     /// <summary>Gets a rule that limits a script to the keys in KEYS, unless it starts with <c>--!df flags=allow-undeclared-keys</c>.</summary>
     public static VendorRule DeclaredKeysOnly { get; } = new()
     {
-        InScript = script => DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';').Contains("allow-undeclared-keys") ? null : ScriptWrapper.Rule("declared-keys.lua"),
+        InScript = script => DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';')
+            .Contains("allow-undeclared-keys") ? null : ScriptWrapper.Rule("declared-keys.lua"),
     };
 
     /// <summary>Gets a function that returns the error for a rejected call, or null if the call is allowed.</summary>
@@ -52,9 +53,13 @@ public sealed partial class VendorRule
     /// <param name="commands">The uppercase command names. <c>CLIENT</c> matches all subcommands, and <c>CLIENT ID</c> matches one.</param>
     public static VendorRule Refuse(params string[] commands) => new()
     {
-        Check = call => commands.Contains(call.Name) ? $"ERR unknown command '{call.Name}'"
-            : commands.Contains($"{call.Name} {call.Subcommand}") ? $"ERR unknown subcommand '{call.Subcommand}'"
-            : null,
+        Check = call =>
+        {
+            if (commands.Contains(call.Name))
+                return $"ERR unknown command '{call.Name}'";
+
+            return commands.Contains($"{call.Name} {call.Subcommand}") ? $"ERR unknown subcommand '{call.Subcommand}'" : null;
+        },
         InScript = _ => Refusal(commands, "ERR Unknown Redis command called from script"),
     };
 
@@ -69,7 +74,8 @@ public sealed partial class VendorRule
     {
         Check = call => call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" } ? null
             : call.KeysOfTransaction.Concat(call.Keys).DistinctBy(placeOf).Take(2).ToArray() is [var first, var other]
-                ? $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')".ReplaceLineEndings(" ")
+                ? $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')"
+                    .ReplaceLineEndings(" ")
                 : null,
     };
 

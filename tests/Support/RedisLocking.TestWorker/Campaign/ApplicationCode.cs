@@ -52,7 +52,8 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
 
     public bool IsEnabled(LogLevel logLevel) => _parts.Contains("logger");
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => Run("logger");
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Run("logger");
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;

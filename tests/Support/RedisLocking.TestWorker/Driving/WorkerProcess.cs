@@ -14,7 +14,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
-    private static readonly string Built = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestWorker").Value!;
+    private static readonly string Built = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Single(one => one.Key == "TestWorker").Value!;
 
     private static readonly string OnLeastClient = Path.GetFullPath(Path.Combine(Built, "..", "..", "least-client", Path.GetFileName(Built)));
 
@@ -30,15 +31,20 @@ internal sealed class WorkerProcess : IAsyncDisposable
         StartAsync(server.ConnectionString, arguments);
 
     /// <summary>Starts a worker for a connection string, which can list multiple servers, and waits until it's ready.</summary>
-    public static Task<WorkerProcess> StartAsync(string connectionString, params IEnumerable<string> arguments) => LaunchAsync(Assembly, connectionString, arguments);
+    public static Task<WorkerProcess> StartAsync(string connectionString, params IEnumerable<string> arguments) =>
+        LaunchAsync(Assembly, connectionString, arguments);
 
     /// <summary>Starts a worker that uses the minimum supported StackExchange.Redis version, regardless of the version that the tests use.</summary>
-    public static Task<WorkerProcess> StartOnLeastClientAsync(string connectionString, params IEnumerable<string> arguments) => LaunchAsync(OnLeastClient, connectionString, arguments);
+    public static Task<WorkerProcess> StartOnLeastClientAsync(string connectionString, params IEnumerable<string> arguments) =>
+        LaunchAsync(OnLeastClient, connectionString, arguments);
 
     private static async Task<WorkerProcess> LaunchAsync(string assembly, string connectionString, IEnumerable<string> arguments)
     {
         RunningTest.Needs(TestTier.System, "starts a program");
-        string[] command = ["-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", assembly, connectionString, .. arguments];
+        string[] command =
+        [
+            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", assembly, connectionString, .. arguments,
+        ];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
         var worker = new WorkerProcess(Process.Start(start)!);
         (await worker.NextLineAsync()).ShouldBe("ready");

@@ -75,7 +75,8 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
             {
                 return;
             }
-            catch (Exception outage) when (outage is LockUnavailableException or RedisException or RedisCommandException or TimeoutException or OperationCanceledException)
+            catch (Exception outage)
+                when (outage is LockUnavailableException or RedisException or RedisCommandException or TimeoutException or OperationCanceledException)
             {
                 // The outcome of the write is unknown. The next write determines whether this candidate is still the leader.
             }

@@ -32,7 +32,10 @@ internal static class JobWorker
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton(locks).AddSingleton(time)
-            .AddCronJob<Report>(Name, "* * * * * *", options => (options.MissedRuns, options.MaxAttempts, options.Lease) = (MissedRuns.RunAll, MaxAttempts, Lease));
+            .AddCronJob<Report>(
+                Name,
+                "* * * * * *",
+                options => (options.MissedRuns, options.MaxAttempts, options.Lease) = (MissedRuns.RunAll, MaxAttempts, Lease));
         return builder.Build().RunAsync();
     }
 

@@ -92,6 +92,7 @@ internal sealed class Arena : IAsyncDisposable
     private Task<CampaignWorker> StartWorkerAsync()
     {
         var number = ++_started;
-        return CampaignWorker.StartAsync($"w{number}", _plan.Seed + (1000 * number), _plan, Servers.Connect(), _register, releasesInBackground: number % 2 == 0);
+        return CampaignWorker.StartAsync(
+            $"w{number}", _plan.Seed + (1000 * number), _plan, Servers.Connect(), _register, releasesInBackground: number % 2 == 0);
     }
 }

@@ -6,7 +6,12 @@ namespace RedisLocking.FaultTests.Campaigns;
 
 /// <summary>Represents the results of a campaign.</summary>
 internal sealed record CampaignReport(
-    CampaignPlan Plan, Verdict Verdict, IReadOnlyList<HistoryEvent> Events, IReadOnlyList<Figures> Processes, ServerFigures Servers, IReadOnlyList<string> ChannelsAtEnd)
+    CampaignPlan Plan,
+    Verdict Verdict,
+    IReadOnlyList<HistoryEvent> Events,
+    IReadOnlyList<Figures> Processes,
+    ServerFigures Servers,
+    IReadOnlyList<string> ChannelsAtEnd)
 {
     private const int MostShown = 3;
 

@@ -22,7 +22,8 @@ internal static class CampaignTable
     public static string Of(IReadOnlyList<CampaignReport> reports)
     {
         IEnumerable<string> rows = reports.Select(report => Row([report.Plan.Topology, .. Columns.Select(column => Text(column.Count(report)))]));
-        var kinds = reports.SelectMany(report => report.Verdict.Counts.Faults).GroupBy(fault => fault.Key).Select(kind => (Name: kind.Key, Count: kind.Sum(one => one.Value)));
+        var kinds = reports.SelectMany(report => report.Verdict.Counts.Faults).GroupBy(fault => fault.Key)
+            .Select(kind => (Name: kind.Key, Count: kind.Sum(one => one.Value)));
         return string.Join(
             Environment.NewLine,
             [

@@ -8,9 +8,12 @@ internal static class LongCampaign
     /// <summary>Runs the campaigns that the command line specifies. Returns the exit code, which is 0 if there were no violations.</summary>
     public static async Task<int> RunAsync(string[] options)
     {
-        if (Parse(options) is not var (minutes, seed, only, words) || CampaignTopologies.All.Keys.Where(name => only is null || name == only).ToList() is not { Count: > 0 } topologies)
+        if (Parse(options) is not var (minutes, seed, only, words)
+            || CampaignTopologies.All.Keys.Where(name => only is null || name == only).ToList() is not { Count: > 0 } topologies)
         {
-            await Console.Error.WriteLineAsync($"Usage: campaign --minutes N --seed S [--topology \"NAME\"] [--faults \"WORD,WORD\"], where NAME is one of: {string.Join(", ", CampaignTopologies.All.Keys)}");
+            await Console.Error.WriteLineAsync(
+                "Usage: campaign --minutes N --seed S [--topology \"NAME\"] [--faults \"WORD,WORD\"], "
+                + $"where NAME is one of: {string.Join(", ", CampaignTopologies.All.Keys)}");
             return 2;
         }
 
@@ -44,8 +47,14 @@ internal static class LongCampaign
         var values = options.Chunk(2).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1));
         var (minutes, seed) = (values.GetValueOrDefault("--minutes", "60"), values.GetValueOrDefault("--seed", "1"));
         var areKnown = values.Keys.All(name => name is "--minutes" or "--seed" or "--topology" or "--faults");
-        return areKnown && double.TryParse(minutes, CultureInfo.InvariantCulture, out var length) && length > 0 && int.TryParse(seed, CultureInfo.InvariantCulture, out var number)
-            ? (length, number, values.GetValueOrDefault("--topology"), values.GetValueOrDefault("--faults")?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-            : null;
+        if (!areKnown)
+            return null;
+        if (!double.TryParse(minutes, CultureInfo.InvariantCulture, out var length) || length is not > 0)
+            return null;
+        if (!int.TryParse(seed, CultureInfo.InvariantCulture, out var number))
+            return null;
+
+        var faults = values.GetValueOrDefault("--faults")?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return (length, number, values.GetValueOrDefault("--topology"), faults);
     }
 }

@@ -24,7 +24,9 @@ internal sealed class ServerFigures(CampaignServers servers)
     }
 
     public override string ToString() =>
-        _taken.Count == 0 ? "no figures" : $"keys {Range(one => one.Keys)}, clients {Range(one => one.Clients)}, channels {Range(one => one.Channels)}, {NativeDeletes} native deletes";
+        _taken.Count == 0
+            ? "no figures"
+            : $"keys {Range(one => one.Keys)}, clients {Range(one => one.Clients)}, channels {Range(one => one.Channels)}, {NativeDeletes} native deletes";
 
     private string Range(Func<(int Keys, int Clients, int Channels), int> figure) => $"{_taken.Min(figure)} to {_taken.Max(figure)}";
 }

@@ -22,7 +22,11 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
     public async Task Leaders_come_and_go_and_nobody_takes_one_for_another()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var locks = new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = server.ConnectionString,
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
         await using var flaky = TcpProxy.Start(server.Port);
         await using var flakyLocks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"127.0.0.1:{flaky.Port}" });
         var candidates = Enumerable.Range(0, 5).Select(number => new CandidateProcess(server, $"{number}", List, Ttl)).ToList();
@@ -52,15 +56,24 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             catch (TimeoutException)
             {
                 await Task.WhenAll(candidates.Where(other => fate != "killed" || other != candidate).Select(other => other.KillAsync()));
-                Assert.Fail($"Round {round}: no leader was elected after leader {leader} was {fate}. {await StateAsync(server)} {string.Join(' ', candidates.SelectMany(other => other.Failures))}");
+                var failures = string.Join(' ', candidates.SelectMany(other => other.Failures));
+                Assert.Fail($"Round {round}: no leader was elected after leader {leader} was {fate}. {await StateAsync(server)} {failures}");
             }
 
             await RecoverAsync(candidate, fate);
         }
 
         foreach (var (fate, times) in succession)
-            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{fate,-9} {times.Count,4} times; the next one led after {(times.Count == 0 ? 0 : times.Order().ElementAt(times.Count / 2)):0} ms (median), {times.DefaultIfEmpty().Max():0} ms (max)"));
-        await Eventually.BecomesTrueAsync(async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.Last == last && flakyObserver.Last == last, "both observers received the final leader");
+        {
+            var median = times.Count == 0 ? 0 : times.Order().ElementAt(times.Count / 2);
+            var max = times.DefaultIfEmpty().Max();
+            output.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"{fate,-9} {times.Count,4} times; new leader after {median:0} ms (median), {max:0} ms (max)"));
+        }
+
+        await Eventually.BecomesTrueAsync(
+            async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.Last == last && flakyObserver.Last == last,
+            "both observers received the final leader");
         foreach (var candidate in candidates)
             await candidate.DisposeAsync();
 

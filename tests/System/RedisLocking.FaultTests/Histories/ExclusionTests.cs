@@ -88,7 +88,8 @@ public sealed class ExclusionTests
 
     [Fact]
     public void What_was_lost_is_free_for_others() =>
-        new Story().Granted("a", 0, token: 1, ask => new Kept(Ms(5), "a", ask), ask => new Lost(Ms(8), "a", ask)).Held("b", 9, 20, token: 2).Check().IsClean.ShouldBeTrue();
+        new Story().Granted("a", 0, token: 1, ask => new Kept(Ms(5), "a", ask), ask => new Lost(Ms(8), "a", ask)).Held("b", 9, 20, token: 2)
+            .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void A_holder_that_is_told_of_its_loss_too_late_is_found() =>

@@ -6,7 +6,8 @@ public sealed class FencedRegisterTests
 {
     [Fact]
     public void Rising_and_equal_tokens_are_clean() =>
-        new Story().Writes("a", 0, 1, WriteOutcome.Accepted).Writes("a", 5, 1, WriteOutcome.Accepted).Writes("b", 10, 2, WriteOutcome.Accepted).Check().IsClean.ShouldBeTrue();
+        new Story().Writes("a", 0, 1, WriteOutcome.Accepted).Writes("a", 5, 1, WriteOutcome.Accepted).Writes("b", 10, 2, WriteOutcome.Accepted)
+            .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void A_stale_write_that_was_accepted_is_a_violation()
@@ -24,7 +25,8 @@ public sealed class FencedRegisterTests
 
     [Fact]
     public void What_is_unknown_neither_proves_nor_breaks_anything() =>
-        new Story().Writes("c", 0, 3, WriteOutcome.Unknown).Writes("b", 5, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Unknown).Check().IsClean.ShouldBeTrue();
+        new Story().Writes("c", 0, 3, WriteOutcome.Unknown).Writes("b", 5, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Unknown)
+            .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Writes_that_were_under_way_together_may_have_come_in_either_order() =>

@@ -36,7 +36,8 @@ public sealed class OrderTests
 
     [Fact]
     public void A_writer_after_readers_has_a_greater_token_than_each() =>
-        new Story().Held("a", 3, 10, 3, @as: HeldAs.Reader, asked: 0).Held("b", 4, 11, 5, @as: HeldAs.Reader, asked: 0).Held("c", 12, 13, 4, @as: HeldAs.Writer, asked: 0)
+        new Story().Held("a", 3, 10, 3, @as: HeldAs.Reader, asked: 0).Held("b", 4, 11, 5, @as: HeldAs.Reader, asked: 0)
+            .Held("c", 12, 13, 4, @as: HeldAs.Writer, asked: 0)
             .OnlyViolation().Sentence.ShouldBe("job was granted with token 4 after it had been granted with 5");
 
     [Fact]
@@ -45,7 +46,8 @@ public sealed class OrderTests
 
     [Fact]
     public void Two_grants_with_one_lease_id_are_a_violation_on_different_locks_too() =>
-        new Story().Held("a", 0, 10, 1, id: "v1/x").Held("b", 20, 30, 2, of: "other", id: "v1/x").OnlyViolation().Sentence.ShouldBe("2 grants have the lease id v1/x");
+        new Story().Held("a", 0, 10, 1, id: "v1/x").Held("b", 20, 30, 2, of: "other", id: "v1/x")
+            .OnlyViolation().Sentence.ShouldBe("2 grants have the lease id v1/x");
 
     [Fact]
     public void An_equal_token_on_two_locks_is_clean() =>

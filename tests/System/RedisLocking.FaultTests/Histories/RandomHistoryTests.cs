@@ -32,7 +32,10 @@ public sealed class RandomHistoryTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public void A_token_that_fell_is_found(int seed) => Broken(seed, (events, random) =>
-        Replace(events, events.OfType<Granted>().ElementAt(random.Next(1, Leases)), granted => granted with { Token = 0 })).ShouldContain("tokens rise in grant order");
+        Replace(
+            events,
+            events.OfType<Granted>().ElementAt(random.Next(1, Leases)),
+            granted => granted with { Token = 0 })).ShouldContain("tokens rise in grant order");
 
     [Theory]
     [MemberData(nameof(Seeds))]

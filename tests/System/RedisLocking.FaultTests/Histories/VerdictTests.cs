@@ -39,7 +39,8 @@ public sealed class VerdictTests
     {
         Should.Throw<InvalidDataException>(() => new Story().Then(new Refused(Ms(1), "a", 1)).Check());
         Should.Throw<InvalidDataException>(() => new Story().AskedFor("a", 0, 0, ask => new Kept(Ms(1), "a", ask)).Check());
-        Should.Throw<InvalidDataException>(() => new Story().AskedFor("a", 0, 0, ask => new Refused(Ms(1), "a", ask), ask => new Refused(Ms(2), "a", ask)).Check());
+        Should.Throw<InvalidDataException>(
+            () => new Story().AskedFor("a", 0, 0, ask => new Refused(Ms(1), "a", ask), ask => new Refused(Ms(2), "a", ask)).Check());
         Should.Throw<InvalidDataException>(() => new Story().AskedFor("a", 0, 0, ask => new Asked(Ms(1), "a", ask, "job", HeldAs.Mutex, Ms(0))).Check());
     }
 }

@@ -22,7 +22,8 @@ public sealed class WaitsEndTests
 
     [Fact]
     public void A_wait_that_ended_much_too_late_is_a_violation() =>
-        new Story().AskedFor("a", 0, 100, ask => new Refused(Ms(500), "a", ask)).OnlyViolation(Patient).Sentence.ShouldBe("ask 1 of a ended 0.5 s after it was sent");
+        new Story().AskedFor("a", 0, 100, ask => new Refused(Ms(500), "a", ask))
+            .OnlyViolation(Patient).Sentence.ShouldBe("ask 1 of a ended 0.5 s after it was sent");
 
     [Fact]
     public void A_wait_that_goes_on_when_the_record_ends_is_clean() =>

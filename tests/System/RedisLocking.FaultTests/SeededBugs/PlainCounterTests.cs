@@ -29,7 +29,14 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
 
     private async Task<CampaignReport> RunAsync(string name, Func<Task<CampaignServers>> servers)
     {
-        var report = await Campaign.RunAsync(new CampaignPlan { Topology = name, Servers = servers, Faults = [new FlushedData()], Seed = 5, Length = TimeSpan.FromSeconds(4) });
+        var report = await Campaign.RunAsync(new CampaignPlan
+        {
+            Topology = name,
+            Servers = servers,
+            Faults = [new FlushedData()],
+            Seed = 5,
+            Length = TimeSpan.FromSeconds(4),
+        });
         output.WriteLine($"{report.Verdict.Counts}");
         return report;
     }

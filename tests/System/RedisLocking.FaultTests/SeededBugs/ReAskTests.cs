@@ -55,6 +55,7 @@ public sealed class ReAskTests
     {
         const string Channel = "locks:wake:";
         var channels = await run.Server.CliAsync("PUBSUB", "CHANNELS", $"{Channel}*");
-        return channels.Texts.Select(channel => channel![Channel.Length..]).Count(process => process != "forced" && !lease.LeaseId.Contains(process, StringComparison.Ordinal));
+        return channels.Texts.Select(channel => channel![Channel.Length..])
+            .Count(process => process != "forced" && !lease.LeaseId.Contains(process, StringComparison.Ordinal));
     }
 }

@@ -103,7 +103,8 @@ internal sealed class SeededRun : IAsyncDisposable
         if (_bug is not null)
             _bug.HasRewritten.ShouldBeTrue();
         IReadOnlyList<string> keys = isOver ? [.. (await Server.CliAsync("KEYS", "*")).Texts.Select(key => key!)] : [];
-        return HistoryChecker.Check(_events, new CampaignRules { Windows = _windows, KeysAtEnd = keys }).Violations.Select(violation => violation.Check).Distinct();
+        return HistoryChecker.Check(_events, new CampaignRules { Windows = _windows, KeysAtEnd = keys })
+            .Violations.Select(violation => violation.Check).Distinct();
     }
 
     public async ValueTask DisposeAsync()

@@ -12,7 +12,8 @@ public sealed class TimelineTests
     [Fact]
     public void Draw_ExcerptOfAViolation_HasARectPerHoldAndWaitAndFault()
     {
-        var excerpt = new Story().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12))).OnlyViolation().Excerpt;
+        var excerpt = new Story().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12)))
+            .OnlyViolation().Excerpt;
 
         var picture = Draw(excerpt);
 
@@ -44,7 +45,8 @@ public sealed class TimelineTests
     [Fact]
     public void Draw_Legend_NamesEveryLookWithItsColour()
     {
-        var legend = Draw([]).Elements(Svg + "g").Select(entry => ((string?)entry.Element(Svg + "rect")!.Attribute("fill"), entry.Element(Svg + "text")!.Value));
+        var legend = Draw([]).Elements(Svg + "g")
+            .Select(entry => ((string?)entry.Element(Svg + "rect")!.Attribute("fill"), entry.Element(Svg + "text")!.Value));
 
         legend.ShouldBe(Look.All.Select(look => ((string?)look.Colour, look.Legend)));
     }
@@ -90,7 +92,8 @@ public sealed class TimelineTests
 
     private static XElement Draw(IEnumerable<HistoryEvent> events) => XElement.Parse(Timeline.Draw("A title", events));
 
-    private static List<XElement> Rects(XElement picture, string kind) => [.. picture.Elements(Svg + "rect").Where(rect => (string?)rect.Attribute("class") == kind)];
+    private static List<XElement> Rects(XElement picture, string kind) =>
+        [.. picture.Elements(Svg + "rect").Where(rect => (string?)rect.Attribute("class") == kind)];
 
     private static double Number(XElement element, string attribute) => double.Parse((string)element.Attribute(attribute)!, CultureInfo.InvariantCulture);
 }

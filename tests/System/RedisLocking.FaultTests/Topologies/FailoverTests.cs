@@ -119,7 +119,10 @@ public sealed class FailoverTests
     private static async Task<ILockLease> AcquireAsync(RedisLockProvider locks, string name)
     {
         ILockLease? lease = null;
-        await Eventually.BecomesTrueAsync(async () => (lease = await AvailableAsync(() => locks.Mutex(name).TryAcquireAsync(Long).AsTask())) is not null, "the lock is granted", Long);
+        await Eventually.BecomesTrueAsync(
+            async () => (lease = await AvailableAsync(() => locks.Mutex(name).TryAcquireAsync(Long).AsTask())) is not null,
+            "the lock is granted",
+            Long);
         return lease!;
     }
 

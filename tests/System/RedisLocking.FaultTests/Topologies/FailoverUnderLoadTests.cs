@@ -36,7 +36,9 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks continue to be granted");
         await clients.StopAsync();
 
-        output.WriteLine($"{(sentinelsAreNamed ? "Sentinels" : "servers")} named, the primary {(primaryDies ? "dies" : "is demoted")}: the first grant came {first.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} unavailable");
+        output.WriteLine(
+            $"{(sentinelsAreNamed ? "Sentinel" : "Server")} endpoints, the primary {(primaryDies ? "dies" : "is demoted")}: "
+            + $"the first grant came {first.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} unavailable");
         first.ShouldBeLessThan(Generous);
     }
 

@@ -117,7 +117,9 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
         (await One.Administration.FindAsync(names[0])).ShouldBeNull();
 
         var waiting = WaitAsync(Other.AllOf([.. names.Select(name => Other.Mutex(name))]));
-        await Eventually.BecomesTrueAsync(async () => (await One.Administration.FindAsync(names[^1]))?.Waiters == 1, "the other process waits for the last one");
+        await Eventually.BecomesTrueAsync(
+            async () => (await One.Administration.FindAsync(names[^1]))?.Waiters == 1,
+            "the other process waits for the last one");
         await held.ReleaseAsync();
 
         await using var all = await waiting.WithPatience();

@@ -27,7 +27,8 @@ public sealed class QuorumTests(ITestOutputHelper output)
             using var done = new CancellationTokenSource();
             var troubles = TroubleAsync(servers, done.Token);
 
-            await Task.WhenAll(providers.SelectMany(locks => Names.Select(name => Task.Run(() => TakeInTurnsAsync(locks, name))))).WaitAsync(TimeSpan.FromMinutes(10));
+            await Task.WhenAll(providers.SelectMany(locks => Names.Select(name => Task.Run(() => TakeInTurnsAsync(locks, name)))))
+                .WaitAsync(TimeSpan.FromMinutes(10));
 
             await done.CancelAsync();
             output.WriteLine($"{granted} grants, {await troubles} times two servers were down");
@@ -87,7 +88,9 @@ public sealed class QuorumTests(ITestOutputHelper output)
             else
                 await other.RestartAsync();
             foreach (var server in servers[..2])
-                await Eventually.BecomesTrueAsync(async () => done.IsCancellationRequested || (await server.CliAsync("EXISTS", "locks:token:member")).Number == 1, "it is a member again");
+                await Eventually.BecomesTrueAsync(
+                    async () => done.IsCancellationRequested || (await server.CliAsync("EXISTS", "locks:token:member")).Number == 1,
+                    "it is a member again");
         }
 
         return times;

@@ -12,7 +12,8 @@ public sealed class SentinelTroubleTests(RedisWithSentinelsFixture fixture) : IC
     [Fact]
     public async Task Sentinels_that_do_not_know_the_service_are_named_with_it()
     {
-        var failure = await FailureAsync(Redis.SentinelConnectionString.Replace($"serviceName={RedisWithSentinels.ServiceName}", "serviceName=payments", StringComparison.Ordinal));
+        var failure = await FailureAsync(
+            Redis.SentinelConnectionString.Replace($"serviceName={RedisWithSentinels.ServiceName}", "serviceName=payments", StringComparison.Ordinal));
 
         failure.ShouldContain("know no service 'payments'");
         failure.ShouldContain(Redis.Sentinels[0].Endpoint);
@@ -56,7 +57,11 @@ public sealed class SentinelTroubleTests(RedisWithSentinelsFixture fixture) : IC
 
     private static async Task<string> FailureAsync(string connectionString)
     {
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(4) });
+        await using var locks = new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = connectionString,
+            OperationDeadline = TimeSpan.FromSeconds(4),
+        });
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("unreachable").TryAcquireAsync());
         return failure.Message;
     }

@@ -17,7 +17,8 @@ internal sealed class ClusterServers : CampaignServers
     [
         .. AreHeldOff ? [PausedWorker.Holder, new KilledWorker(), KilledConnections.Normal, new FlushedData()] : FaultSets.OverSeveralServers,
         .. FaultSets.WithoutProxies,
-        new PausedServer(TimeSpan.FromMilliseconds(500)), new ClusterFailover(_cluster), new ClusterSwitchOver(_cluster), new MovedSlot(_cluster), new ClusterTakeover(_cluster),
+        new PausedServer(TimeSpan.FromMilliseconds(500)), new ClusterFailover(_cluster), new ClusterSwitchOver(_cluster), new MovedSlot(_cluster),
+        new ClusterTakeover(_cluster),
     ];
 
     public override bool AreHeldOff { get; }

@@ -13,7 +13,14 @@ internal sealed class OneServer : CampaignServers
     private readonly IAsyncDisposable _owner;
     private readonly string? _trusted;
 
-    private OneServer(RedisServer server, IReadOnlyList<CampaignFault> faults, IAsyncDisposable? owner = null, int? port = null, string options = "", string? trusted = null, RequestRewriter? rewriter = null)
+    private OneServer(
+        RedisServer server,
+        IReadOnlyList<CampaignFault> faults,
+        IAsyncDisposable? owner = null,
+        int? port = null,
+        string options = "",
+        string? trusted = null,
+        RequestRewriter? rewriter = null)
     {
         (_server, Faults, _owner) = (server, faults, owner ?? server);
         (_options, _trusted) = (options, trusted);
@@ -50,7 +57,8 @@ internal sealed class OneServer : CampaignServers
     {
         var tls = await RedisTls.StartAsync();
         return new OneServer(
-            tls.Server, [.. FaultSets.OverOneServer, RestartedServer.WithoutData], tls, tls.Port, ",ssl=true,sslHost=localhost", tls.Certificate.GetCertHashString());
+            tls.Server, [.. FaultSets.OverOneServer, RestartedServer.WithoutData], tls, tls.Port, ",ssl=true,sslHost=localhost",
+            tls.Certificate.GetCertHashString());
     }
 
     /// <summary>Starts a server that denies access to all channels, so that handoff messages are never delivered.</summary>

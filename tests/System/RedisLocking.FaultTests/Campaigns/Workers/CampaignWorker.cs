@@ -54,7 +54,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
         }
     }
 
-    public static async Task<CampaignWorker> StartAsync(string name, int seed, CampaignPlan plan, WorkerAccess access, RedisServer register, bool releasesInBackground)
+    public static async Task<CampaignWorker> StartAsync(
+        string name, int seed, CampaignPlan plan, WorkerAccess access, RedisServer register, bool releasesInBackground)
     {
         const string Flows = "3";
         string[] trusted = access.Trusted is { } hash ? [hash] : [];

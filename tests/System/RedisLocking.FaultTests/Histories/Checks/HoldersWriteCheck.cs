@@ -16,6 +16,10 @@ internal sealed class HoldersWriteCheck(IReadOnlyList<Window> windows) : IHistor
             where write.Outcome is WriteOutcome.Refused && !windows.Meet(write.Sent, write.At)
             from lease in leases[(write.Process, write.Lock, write.Token)]
             where lease.From <= write.Sent && write.At <= lease.Until
-            select Violation.Of(this, history, $"{write.Process} held {write.Lock} with token {write.Token}, and its write was refused", [.. lease.Events, write]);
+            select Violation.Of(
+                this,
+                history,
+                $"{write.Process} held {write.Lock} with token {write.Token}, and its write was refused",
+                [.. lease.Events, write]);
     }
 }

@@ -6,7 +6,8 @@ internal sealed class NoFailureCheck : IHistoryCheck
     public string Name => "no process fails";
 
     public IEnumerable<Violation> Find(History history) =>
-        history.Events.OfType<Failed>().Select(failed => Violation.Of(this, history, $"{failed.Process} failed: {failed.Why}", [.. OldestOpenAsk(history, failed), failed]));
+        history.Events.OfType<Failed>()
+            .Select(failed => Violation.Of(this, history, $"{failed.Process} failed: {failed.Why}", [.. OldestOpenAsk(history, failed), failed]));
 
     // Returns the oldest incomplete attempt of the process, which is the likely cause of a hang.
     private static IReadOnlyList<HistoryEvent> OldestOpenAsk(History history, Failed failed) =>

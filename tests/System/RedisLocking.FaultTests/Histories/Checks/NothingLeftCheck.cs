@@ -13,7 +13,8 @@ internal sealed class NothingLeftCheck(IReadOnlyList<string> keys, string prefix
     // Returns the events of the last lease on the key's lock, which identify the process that left the key.
     private IEnumerable<HistoryEvent> LastOf(History history, string key)
     {
-        var last = history.ByLock.Where(leases => key.StartsWith($"{prefix}:{{{leases.Key}}}", StringComparison.Ordinal)).SelectMany(leases => leases).LastOrDefault();
+        var last = history.ByLock.Where(leases => key.StartsWith($"{prefix}:{{{leases.Key}}}", StringComparison.Ordinal))
+            .SelectMany(leases => leases).LastOrDefault();
         return last?.Events ?? [];
     }
 }

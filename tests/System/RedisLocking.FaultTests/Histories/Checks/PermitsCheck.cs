@@ -27,7 +27,11 @@ internal sealed class PermitsCheck(IReadOnlyList<Window> windows) : IHistoryChec
                 if (windows.Cover(newest.From, end))
                     Documented++;
                 else
-                    yield return Violation.Of(this, history, $"{held.Count} held {newest.Lock} at once, each as {newest.As}", held.SelectMany(lease => lease.Events));
+                    yield return Violation.Of(
+                        this,
+                        history,
+                        $"{held.Count} held {newest.Lock} at once, each as {newest.As}",
+                        held.SelectMany(lease => lease.Events));
             }
         }
     }

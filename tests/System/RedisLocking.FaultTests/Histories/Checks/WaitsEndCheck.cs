@@ -21,7 +21,11 @@ internal sealed class WaitsEndCheck(TimeSpan patience) : IHistoryCheck
 
             var sentence = answer is null ? "has not ended" : "ended";
             HistoryEvent[] shown = answer is null ? [asked] : [asked, answer];
-            yield return Violation.Of(this, history, $"ask {asked.Ask} of {asked.Process} {sentence} {(end - asked.At).TotalSeconds:0.0} s after it was sent", shown);
+            yield return Violation.Of(
+                this,
+                history,
+                $"ask {asked.Ask} of {asked.Process} {sentence} {(end - asked.At).TotalSeconds:0.0} s after it was sent",
+                shown);
         }
     }
 
