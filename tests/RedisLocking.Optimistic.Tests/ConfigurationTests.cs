@@ -76,7 +76,8 @@ public sealed class ConfigurationTests
 
         services.GetRequiredKeyedService<IVersionedStore>("redis").ShouldBeOfType<RedisVersionedStore>();
         services.GetRequiredKeyedService<IVersionedStore>("orders").ShouldBeOfType<RedisVersionedStore>();
-        var (number, text) = (services.GetRequiredKeyedService<IVersionedStore>(1), services.GetRequiredKeyedService<IVersionedStore>("1"));
+        var number = services.GetRequiredKeyedService<IVersionedStore>(1);
+        var text = services.GetRequiredKeyedService<IVersionedStore>("1");
         (number.SerializerOptions.WriteIndented, text.SerializerOptions.WriteIndented).ShouldBe((true, false));
         await number.PutAsync("a", 1);
         (await text.GetAsync<int>("a")).ShouldBeNull();

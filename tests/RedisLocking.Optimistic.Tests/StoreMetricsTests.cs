@@ -54,7 +54,8 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     public async Task Watches_their_changes_and_reads_of_compacted_history_are_counted()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var (first, second) = ((await Store.PutAsync("a", 1)).ModifyRevision, (await Store.PutAsync("a", 2)).ModifyRevision);
+        var first = (await Store.PutAsync("a", 1)).ModifyRevision;
+        var second = (await Store.PutAsync("a", 2)).ModifyRevision;
 
         await using (var watch = Store.WatchAsync<int>(KeyRange.All, after: first).GetAsyncEnumerator())
         {

@@ -43,7 +43,9 @@ public sealed class LeaseHandleTests
     [Fact]
     public void Equals_TheSameText_IsTheSameHandle()
     {
-        var (one, same, other) = (new LeaseHandle("abc"), LeaseHandle.Parse("abc", null), new LeaseHandle("abC"));
+        var one = new LeaseHandle("abc");
+        var same = LeaseHandle.Parse("abc", null);
+        var other = new LeaseHandle("abC");
 
         one.ShouldBe(same);
         one.GetHashCode().ShouldBe(same.GetHashCode());

@@ -16,7 +16,8 @@ public sealed class NameOrderTests
         var random = new Random(seed);
         for (var round = 0; round < 20_000; round++)
         {
-            var (left, right) = (Name(), Name());
+            var left = Name();
+            var right = Name();
             var bytes = Encoding.UTF8.GetBytes(left).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(right));
 
             Math.Sign(NameOrder.Compare(left, right)).ShouldBe(Math.Sign(bytes), $"'{left}' and '{right}'");

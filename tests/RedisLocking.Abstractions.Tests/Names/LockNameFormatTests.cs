@@ -28,7 +28,8 @@ public sealed class LockNameFormatTests
     [Fact]
     public void Format_SeparatorsInValues_KeepTwoNames()
     {
-        var (first, second) = (LockName.Format($"{"x:y"}:{"z"}"), LockName.Format($"{"x"}:{"y:z"}"));
+        var first = LockName.Format($"{"x:y"}:{"z"}");
+        var second = LockName.Format($"{"x"}:{"y:z"}");
 
         first.ShouldNotBe(second);
     }

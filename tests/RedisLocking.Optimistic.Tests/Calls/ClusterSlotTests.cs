@@ -99,7 +99,8 @@ public sealed class ClusterSlotTests : IAsyncLifetime
 
         // The sequence is still on the source node, but its range key doesn't exist, so the node returns TRYAGAIN.
         var migration = await _cluster.BeginMigrationAsync(slot, to);
-        var (looking, taking) = (sequence.PeekAsync().AsTask(), sequence.NextAsync().AsTask());
+        var looking = sequence.PeekAsync().AsTask();
+        var taking = sequence.NextAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => looking.IsCompleted || await _cluster.CountTryAgainAsync() > before, "the node has replied");
         looking.IsCompleted.ShouldBeFalse();
         await migration.MoveKeysAsync();

@@ -67,8 +67,10 @@ public sealed class FinalRefusalTests : DedicatedRedisTestBase
     [Fact]
     public async Task Numbers_that_were_not_taken_back_are_not_given_out_again()
     {
-        var (ours, theirs) = (_store.Sequence("invoice"), _elsewhere.Sequence("invoice"));
-        var (one, two) = (await ours.NextAsync(), await theirs.NextAsync());
+        var ours = _store.Sequence("invoice");
+        var theirs = _elsewhere.Sequence("invoice");
+        var one = await ours.NextAsync();
+        var two = await theirs.NextAsync();
         var first = _network.DetainNextRequestContaining("{invoice}");
         (await ours.TryReturnAsync(one).WithPatience()).ShouldBeFalse();
         (await theirs.TryReturnAsync(two)).ShouldBeTrue();

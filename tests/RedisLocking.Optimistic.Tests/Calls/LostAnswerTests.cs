@@ -94,7 +94,9 @@ public sealed class LostAnswerTests : DedicatedRedisTestBase
     public async Task All_that_came_of_a_transaction_is_answered_from_its_record()
     {
         await _store.PutAsync("a", "first");
-        var (read, nothing, deleted) = (Op.Get<string>("a"), Op.Get<string>("nothing"), Op.Delete("a"));
+        var read = Op.Get<string>("a");
+        var nothing = Op.Get<string>("nothing");
+        var deleted = Op.Delete("a");
         var deepest = Op.Txn([], [read, nothing, deleted]);
         for (var level = 2; level < StoreLimits.MaxDepth; level++)
             deepest = Op.Txn([Compare.Exists("a")], [deepest], []);

@@ -11,15 +11,18 @@ public sealed class SeededBugTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task A_store_that_compares_nothing_is_found(int seed) => FindsACycleAsync(new ComparesNothing(), StmIsolation.SerializableSnapshot, seed);
+    public Task A_store_that_compares_nothing_is_found(int seed) =>
+        FindsACycleAsync(new ComparesNothing(), StmIsolation.SerializableSnapshot, seed);
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task A_store_that_compares_only_what_is_written_is_found(int seed) => FindsACycleAsync(new ComparesWhatIsWritten(), StmIsolation.Serializable, seed);
+    public Task A_store_that_compares_only_what_is_written_is_found(int seed) =>
+        FindsACycleAsync(new ComparesWhatIsWritten(), StmIsolation.Serializable, seed);
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task A_store_that_forgets_the_first_comparison_is_found(int seed) => FindsACycleAsync(new ForgetsOneComparison(), StmIsolation.Serializable, seed);
+    public Task A_store_that_forgets_the_first_comparison_is_found(int seed) =>
+        FindsACycleAsync(new ForgetsOneComparison(), StmIsolation.Serializable, seed);
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -72,7 +72,8 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         var random = new Random(8);
         var seed = 0;
         var writers = Enumerable.Range(0, Count).Select(_ => Start()).ToList();
-        var (kills, failovers) = (0, 0);
+        var kills = 0;
+        var failovers = 0;
         try
         {
             await Eventually.BecomesTrueAsync(async () => await store.CountAsync(KeyRange.All) > StoreWriter.KeyCount / 2, "the processes write", Patience);

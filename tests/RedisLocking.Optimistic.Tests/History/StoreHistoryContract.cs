@@ -37,7 +37,8 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         var random = new Random(33);
         for (var round = 0; round < 60; round++)
         {
-            var (key, other) = (Keys[random.Next(Keys.Length)], Keys[random.Next(Keys.Length)]);
+            var key = Keys[random.Next(Keys.Length)];
+            var other = Keys[random.Next(Keys.Length)];
             var result = await (round % 2 == 0 ? Store : OtherStore).Txn().Then(Op.Delete(other), Op.Put(key, round)).CommitAsync();
             state[other] = null;
             state[key] = round;

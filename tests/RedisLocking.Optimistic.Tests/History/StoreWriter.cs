@@ -17,7 +17,8 @@ internal static class StoreWriter
         var random = new Random(int.Parse(options[1], CultureInfo.InvariantCulture));
         for (var number = 0; ; number++)
         {
-            var (key, other) = (Key(random.Next(KeyCount)), Key(random.Next(KeyCount)));
+            var key = Key(random.Next(KeyCount));
+            var other = Key(random.Next(KeyCount));
             IOp[] changes = random.Next(10) switch
             {
                 0 => [Op.Delete(key)],

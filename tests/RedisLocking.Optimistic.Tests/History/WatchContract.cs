@@ -113,7 +113,9 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var watches = new List<(KeyRange Range, long After, int Most, Task<List<Change<int>>> Changes)>();
         for (var round = 0; round < 150; round++)
         {
-            var (range, after, most) = (ranges[random.Next(ranges.Length)], revisions[random.Next(revisions.Count)], random.Next(1, 500));
+            var range = ranges[random.Next(ranges.Length)];
+            var after = revisions[random.Next(revisions.Count)];
+            var most = random.Next(1, 500);
             watches.Add(
                 (range, after, most, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(most).ToListAsync().AsTask()));
             revisions.Add(
@@ -176,7 +178,8 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var kept = (await Store.PutAsync("a", 1)).ModifyRevision;
         await Store.History.CompactAsync(kept);
 
-        var (refused, other) = (TakeAsync(KeyRange.All, old, 1), TakeAsync(KeyRange.All, kept, 1));
+        var refused = TakeAsync(KeyRange.All, old, 1);
+        var other = TakeAsync(KeyRange.All, kept, 1);
         await OtherStore.PutAsync("a", 2);
 
         (await Should.ThrowAsync<HistoryCompactedException>(() => refused.WithPatience())).OldestRevision.ShouldBe(kept);

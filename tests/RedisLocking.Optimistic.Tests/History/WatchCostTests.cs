@@ -145,7 +145,8 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         var watches = Enumerable.Range(0, Many).Select(_ => store.WatchAsync<string>(KeyRange.All, _began, cancel.Token).GetAsyncEnumerator()).ToList();
         await Task.WhenAll(watches.Select(watch => watch.NextAsync()));
         var idle = Task.WhenAll(watches.Select(watch => watch.MoveNextAsync().AsTask()));
-        var (before, start) = (_network.ScriptCalls, TimeProvider.System.GetTimestamp());
+        var before = _network.ScriptCalls;
+        var start = TimeProvider.System.GetTimestamp();
 
         await Task.Delay(TimeSpan.FromSeconds(2));
 

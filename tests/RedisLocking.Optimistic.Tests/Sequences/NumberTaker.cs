@@ -11,7 +11,8 @@ internal static class NumberTaker
     /// <param name="options">The connection string, the count, and the block size (0 to disable blocks).</param>
     public static async Task<int> RunAsync(string[] options)
     {
-        var (count, block) = (int.Parse(options[1], CultureInfo.InvariantCulture), int.Parse(options[2], CultureInfo.InvariantCulture));
+        var count = int.Parse(options[1], CultureInfo.InvariantCulture);
+        var block = int.Parse(options[2], CultureInfo.InvariantCulture);
         await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = options[0], OperationDeadline = TimeSpan.FromSeconds(30) });
         var sequence = block == 0 ? store.Sequence("numbers") : store.Sequence("numbers").InBlocksOf(block);
         var left = count;

@@ -10,7 +10,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Fact]
     public async Task Numbers_begin_with_1_and_follow_one_another_over_all_processes()
     {
-        var (sequence, other) = (Store.Sequence("invoice"), OtherStore.Sequence("invoice"));
+        var sequence = Store.Sequence("invoice");
+        var other = OtherStore.Sequence("invoice");
 
         (await sequence.PeekAsync()).ShouldBe(1);
         (await sequence.NextAsync()).First.ShouldBe(1);
@@ -82,7 +83,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Fact]
     public async Task Many_that_take_numbers_at_once_get_each_once()
     {
-        var (blocks, otherBlocks) = (Store.Sequence("invoice").InBlocksOf(50), OtherStore.Sequence("invoice").InBlocksOf(7));
+        var blocks = Store.Sequence("invoice").InBlocksOf(50);
+        var otherBlocks = OtherStore.Sequence("invoice").InBlocksOf(7);
         ISequence[] sequences = [Store.Sequence("invoice"), blocks, otherBlocks, blocks, otherBlocks];
 
         var taken = (await Task.WhenAll(sequences.Select(sequence => Task.Run(() => TakeAsync(sequence)))).WithPatience()).SelectMany(one => one).ToList();
@@ -133,7 +135,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Fact]
     public async Task Unused_numbers_come_back_unless_a_later_one_was_taken()
     {
-        var (sequence, other) = (Store.Sequence("invoice"), OtherStore.Sequence("invoice"));
+        var sequence = Store.Sequence("invoice");
+        var other = OtherStore.Sequence("invoice");
         var unused = await sequence.NextAsync(2);
         (await sequence.TryReturnAsync(unused)).ShouldBeTrue();
         (await sequence.TryReturnAsync(unused)).ShouldBeFalse();
@@ -172,7 +175,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     public async Task Numbers_of_a_cycling_sequence_do_not_come_back()
     {
         var range = SequenceOptions.Range(1, 3, cycle: true);
-        var (sequence, other) = (Store.Sequence("slot", range), OtherStore.Sequence("slot", range));
+        var sequence = Store.Sequence("slot", range);
+        var other = OtherStore.Sequence("slot", range);
         var first = await sequence.NextAsync();
         (await other.NextAsync(3)).Numbers().ShouldBe([2, 3, 1]);
 
@@ -190,7 +194,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     public async Task Numbers_of_a_block_come_back_to_it()
     {
         var blocks = Store.Sequence("invoice").InBlocksOf(10);
-        var (first, second) = (await blocks.NextAsync(), await blocks.NextAsync(2));
+        var first = await blocks.NextAsync();
+        var second = await blocks.NextAsync(2);
 
         (await blocks.TryReturnAsync(first)).ShouldBeFalse();
         (await blocks.TryReturnAsync(second)).ShouldBeTrue();
@@ -218,7 +223,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Fact]
     public async Task A_sequence_knows_its_range_and_a_caller_who_names_another_is_told()
     {
-        var (mine, other) = (SequenceOptions.Range(1, 3), OtherStore.Sequence("slot"));
+        var mine = SequenceOptions.Range(1, 3);
+        var other = OtherStore.Sequence("slot");
         await Store.Sequence("slot").SetRangeAsync(mine);
 
         (await other.NextAsync(3)).Numbers().ShouldBe([1, 2, 3]);

@@ -47,7 +47,8 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
     public async Task Without_versions_one_of_two_is_lost()
     {
         await Store.PutAsync(Key, 10);
-        var (one, other) = ((await Store.GetAsync<int>(Key))!.Value, (await OtherStore.GetAsync<int>(Key))!.Value);
+        var one = (await Store.GetAsync<int>(Key))!.Value;
+        var other = (await OtherStore.GetAsync<int>(Key))!.Value;
         await Store.PutAsync(Key, one + 5);
         await OtherStore.PutAsync(Key, other - 3);
 

@@ -101,7 +101,8 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
 
         static async Task LeaveAsync(StmTransaction tx, string who, Func<Task> interfere)
         {
-            var (a, b) = (await tx.GetAsync<int>("a"), await tx.GetAsync<int>("b"));
+            var a = await tx.GetAsync<int>("a");
+            var b = await tx.GetAsync<int>("b");
             await interfere();
             if (a + b == 2)
                 tx.Put(who, 0);

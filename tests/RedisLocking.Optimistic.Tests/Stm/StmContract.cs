@@ -189,7 +189,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
 
         static async Task AddToBothAsync(StmTransaction tx)
         {
-            var (a, b) = (await tx.GetAsync<int>("a"), await tx.GetAsync<int>("b"));
+            var a = await tx.GetAsync<int>("a");
+            var b = await tx.GetAsync<int>("b");
             a.ShouldBe(b);
             tx.Put("a", a + 1);
             tx.Put("b", b + 1);

@@ -8,7 +8,9 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public async Task Numbers_are_taken_with_the_changes_or_not_at_all()
     {
-        var (two, one, key) = (Op.Next(Invoice, 2), Op.Next(Invoice), $"{{{Invoice}}}:a");
+        var two = Op.Next(Invoice, 2);
+        var one = Op.Next(Invoice);
+        var key = $"{{{Invoice}}}:a";
 
         var taken = await Store.Txn().Then(two, Op.Put(key, 1), one).CommitAsync();
         taken.Of(two).Numbers().ShouldBe([1, 2]);
@@ -23,7 +25,8 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public async Task Without_enough_numbers_nothing_is_changed()
     {
-        var (range, key) = (SequenceOptions.Range(1, 3), $"{{{Invoice}}}:a");
+        var range = SequenceOptions.Range(1, 3);
+        var key = $"{{{Invoice}}}:a";
         await Store.Txn().Then(Op.Next(Invoice, 2, range)).CommitAsync();
 
         var exhausted = await Should.ThrowAsync<SequenceExhaustedException>(

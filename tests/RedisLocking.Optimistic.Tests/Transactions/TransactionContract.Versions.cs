@@ -36,7 +36,8 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public async Task Every_stale_value_is_named()
     {
-        var (one, other) = (await StaleAccountAsync("one"), await StaleAccountAsync("other"));
+        var one = await StaleAccountAsync("one");
+        var other = await StaleAccountAsync("other");
 
         var conflict = await Should.ThrowAsync<VersionConflictException>(
             async () => await Store.Txn().Then(Op.Put("one", one), Op.Put("new", new Account()), Op.Put("other", other)).CommitAsync());

@@ -41,7 +41,12 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     [Fact]
     public async Task Operations_see_what_those_before_them_wrote_and_all_are_of_one_revision()
     {
-        var (put, again, get, delete, gone, created) = (Op.Put("a", 1), Op.Put("a", 2), Op.Get<int>("a"), Op.Delete("a"), Op.Get<int>("a"), Op.Put("a", 3));
+        var put = Op.Put("a", 1);
+        var again = Op.Put("a", 2);
+        var get = Op.Get<int>("a");
+        var delete = Op.Delete("a");
+        var gone = Op.Get<int>("a");
+        var created = Op.Put("a", 3);
 
         var result = await Store.Txn().Then(put, again, get, delete, gone, created).CommitAsync();
 
@@ -55,7 +60,8 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     [Fact]
     public async Task Nested_transactions_decide_by_what_was_written_before_them()
     {
-        var (inner, outer) = (Op.Get<string>("b"), Op.Put("a", 5));
+        var inner = Op.Get<string>("b");
+        var outer = Op.Put("a", 5);
         var nested = Op.Txn(
             [Compare.Value("a").Equal(5)],
             [Op.Put("b", "five"), inner, Op.Txn([Compare.Absent("b")], [Op.Delete("a")], [Op.Put("c", "deep")])],

@@ -51,7 +51,8 @@ public abstract partial class VersionedValueContract<TFixture>
     [Fact]
     public async Task A_batch_raises_the_versions_that_objects_carry()
     {
-        var (one, other) = (new Account { Balance = 1 }, new Account { Balance = 2 });
+        var one = new Account { Balance = 1 };
+        var other = new Account { Balance = 2 };
         var versions = await Store.ChangeAllAsync([EntryChange.Put("one", one), EntryChange.Put("other", other)]);
 
         versions.ShouldBe([one.Version, other.Version]);

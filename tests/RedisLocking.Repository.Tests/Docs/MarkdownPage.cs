@@ -5,7 +5,12 @@ namespace RedisLocking.Repository.Tests.Docs;
 /// <summary>Represents the headings and links of a document, excluding those in code.</summary>
 internal sealed partial class MarkdownPage
 {
-    private MarkdownPage(string path, IReadOnlySet<string> anchors, IReadOnlyList<string> links) => (Path, Anchors, Links) = (path, anchors, links);
+    private MarkdownPage(string path, IReadOnlySet<string> anchors, IReadOnlyList<string> links)
+    {
+        Path = path;
+        Anchors = anchors;
+        Links = links;
+    }
 
     public string Path { get; }
 

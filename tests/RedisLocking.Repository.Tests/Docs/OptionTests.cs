@@ -72,7 +72,8 @@ public sealed class OptionTests
                     || ParseValue(type, NameIn(row), least) is not { } low
                     || ParseValue(type, NameIn(row), most) is not { } high)
                     continue;
-                var (below, above) = (Step(low, -1), Step(high, 1));
+                var below = Step(low, -1);
+                var above = Step(high, 1);
                 Accepts(type, NameIn(row), low, check!).ShouldBeTrue($"{type.Name}.{NameIn(row)} = {low}");
                 Accepts(type, NameIn(row), high, check!).ShouldBeTrue($"{type.Name}.{NameIn(row)} = {high}");
                 Accepts(type, NameIn(row), below, check!).ShouldBeFalse($"{type.Name}.{NameIn(row)} = {below}");

@@ -31,7 +31,8 @@ public sealed class SnippetTests
     [InlineData("   ")]
     public void Rewrite_CodeThatDiffers_GetsWhatIsBuiltAndKeepsTheRest(string indentation)
     {
-        var (regions, before) = (SourceRegion.Find("Snippet.cs", Source), "<!-- snippet: use -->\n```csharp\nold\n```\n\n```csharp\nother\n```\n");
+        var regions = SourceRegion.Find("Snippet.cs", Source);
+        var before = "<!-- snippet: use -->\n```csharp\nold\n```\n\n```csharp\nother\n```\n";
         var after = before.Replace("old", "var a = 1;\nif (a > 0)\n    a = 2;");
 
         SnippetWriter.Rewrite(Indented(before), regions).ShouldBe(Indented(after));

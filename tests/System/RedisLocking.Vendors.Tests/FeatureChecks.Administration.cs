@@ -20,7 +20,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_forced_release_tells_the_holder_and_grants_the_lock_to_the_waiter()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var lease = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero);
         var wait = await QueueAsync(locks, others.Mutex("job"));
 
@@ -35,7 +36,8 @@ public abstract partial class FeatureChecks
     public async Task A_deadlock_of_two_processes_has_a_victim()
     {
         static void Search(RedisLockOptions options) => options.Deadlocks.SearchAfter = TimeSpan.FromMilliseconds(50);
-        var (locks, others) = (OpenLocks(Search), OpenLocks(Search));
+        var locks = OpenLocks(Search);
+        var others = OpenLocks(Search);
         var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
         var second = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
 
@@ -48,7 +50,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task The_answer_to_an_idempotent_request_is_kept()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         byte[] request = [1], answer = [0, 200, 255];
         RecordToBegin[] records = [new("payment:7", request, Long), new("payment:8", request, Long)];
         (await locks.Answers.FindAsync("payment:7")).ShouldBeNull();

@@ -7,7 +7,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_mutex_has_one_holder_and_rising_tokens()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
 
         // Concurrent calls share a script call if the server allows it.
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async number =>
@@ -24,7 +25,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_release_hands_the_lock_to_the_waiter_of_another_process()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var first = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero);
         var wait = await QueueAsync(locks, others.Mutex("job"));
 
@@ -61,7 +63,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task Readers_share_a_lock_and_a_writer_waits_for_them()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var first = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         var second = await others.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         var wait = await QueueAsync(locks, others.WriteLock("catalog"));
@@ -79,7 +82,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_semaphore_has_as_many_holders_as_permits()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var first = await locks.Semaphore("pool", 2).AcquireAsync(TimeSpan.Zero);
         var second = await others.Semaphore("pool", 2).AcquireAsync(TimeSpan.Zero);
         var wait = await QueueAsync(locks, others.Semaphore("pool", 2));
@@ -92,7 +96,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task AllOf_takes_all_locks_or_none()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var all = await locks.AllOf("a", "b", "c").AcquireAsync(TimeSpan.Zero);
 
         (await others.AllOf("0", "c").TryAcquireAsync()).ShouldBeNull();
@@ -104,7 +109,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_detached_lease_is_renewed_and_released_by_another_process()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var direct = await locks.Mutex("a").TryAcquireDetachedAsync(TimeSpan.Zero);
         var later = await (await locks.WriteLock("b").AcquireAsync(TimeSpan.Zero)).DetachAsync();
 
@@ -120,7 +126,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task An_observer_sees_the_leaders_of_an_election()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var leadership = await locks.Election("billing").CampaignAsync("first").WithPatience();
         await using var changes = others.Election("billing").ObserveAsync().GetAsyncEnumerator();
         (await NextAsync(changes)).Leader.ShouldNotBeNull().Value.ShouldBe("first");
@@ -139,7 +146,8 @@ public abstract partial class FeatureChecks
         var locks = OpenLocks();
         var database = (await OpenClientAsync()).GetDatabase();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var (held, late) = (database.CreateTransaction(), database.CreateTransaction());
+        var held = database.CreateTransaction();
+        var late = database.CreateTransaction();
         var key = $"{_prefix}-data:{{order:42}}";
         _ = held.StringSetAsync(key, "held");
         _ = late.StringSetAsync(key, "late");

@@ -8,7 +8,8 @@ public abstract partial class FeatureChecks
     public async Task A_free_mutex_is_released_by_the_servers_own_command_if_it_has_one()
     {
         const int Releases = 10;
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var hasCommand = (await FirstPrimary.CliAsync("COMMAND", "INFO", "DELEX", "DELIFEQ")).Items.Any(described => described.Items.Count > 0);
         var before = await CountNativeDeletesAsync();
         var released = 0;
@@ -41,7 +42,9 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_released_lock_stays_taken_for_its_MinHold()
     {
-        var (locks, others, options) = (OpenLocks(), OpenLocks(), new LeaseOptions { MinHold = Long });
+        var locks = OpenLocks();
+        var others = OpenLocks();
+        var options = new LeaseOptions { MinHold = Long };
 
         foreach (var kind in new[] { locks.Mutex("a", options), locks.Semaphore("b", 1, options) })
         {

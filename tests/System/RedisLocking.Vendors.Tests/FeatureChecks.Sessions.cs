@@ -9,7 +9,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_session_holds_its_locks_until_it_is_closed()
     {
-        var (locks, others) = (OpenLocks(), OpenLocks());
+        var locks = OpenLocks();
+        var others = OpenLocks();
         var session = await locks.OpenSessionAsync();
         var leases = await Task.WhenAll(Devices.Select(device => session.Mutex(device).AcquireAsync(TimeSpan.Zero).AsTask()));
 

@@ -9,7 +9,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_value_is_written_only_at_its_version()
     {
-        var (store, other) = (OpenStoreFor("orders"), OpenStoreFor("orders"));
+        var store = OpenStoreFor("orders");
+        var other = OpenStoreFor("orders");
 
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async number =>
         {
@@ -55,7 +56,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_value_ends_with_its_time_its_lease_or_its_session()
     {
-        var (store, locks) = (OpenStoreFor("node"), OpenLocks());
+        var store = OpenStoreFor("node");
+        var locks = OpenLocks();
         var lease = await locks.Mutex("node").AcquireAsync(TimeSpan.Zero);
         var session = await locks.OpenSessionAsync();
         await store.PutAsync("{node}:long", 1, Lifetime.Of(Long));
@@ -84,7 +86,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task The_history_has_earlier_values_and_a_watch_sees_later_ones()
     {
-        var (store, other) = (OpenStore(partition: "settings"), OpenStore(partition: "settings"));
+        var store = OpenStore(partition: "settings");
+        var other = OpenStore(partition: "settings");
         await store.History.EnableAsync(new HistoryLimits { MaxAge = Long });
         var first = await store.PutAsync("limit", 1);
         await store.PutAsync("limit", 2);
@@ -101,7 +104,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_sequence_gives_each_number_once()
     {
-        var (invoices, others) = (OpenStore().Sequence("invoice"), OpenStore().Sequence("invoice"));
+        var invoices = OpenStore().Sequence("invoice");
+        var others = OpenStore().Sequence("invoice");
         await invoices.SetRangeAsync(SequenceOptions.Range(100, 999));
 
         (await invoices.NextAsync(10)).First.ShouldBe(100);

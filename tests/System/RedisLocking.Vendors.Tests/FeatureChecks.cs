@@ -50,7 +50,7 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     private RedisVersionedStore OpenStoreFor(string group) => OpenStore(profile == VendorProfile.EqualTags ? group : null);
 
     /// <summary>
-    /// Opens an application-managed client. With RESP2, the minimum supported client version would mistake a Valkey cluster for a single server.
+    /// Opens an application-managed client. With RESP2, the minimum supported client version would treat a Valkey cluster as a single server.
     /// </summary>
     private async Task<ConnectionMultiplexer> OpenClientAsync()
     {

@@ -6,7 +6,11 @@ public sealed class OpenConnection
     private readonly TcpProxy _proxy;
     private readonly ProxiedConnection _connection;
 
-    internal OpenConnection(TcpProxy proxy, ProxiedConnection connection) => (_proxy, _connection) = (proxy, connection);
+    internal OpenConnection(TcpProxy proxy, ProxiedConnection connection)
+    {
+        _proxy = proxy;
+        _connection = connection;
+    }
 
     /// <summary>Holds requests from the client instead of forwarding them.</summary>
     public void HoldRequests() => _connection.Requests.Close();

@@ -3,7 +3,11 @@ namespace RedisLocking.TestSupport;
 /// <summary>Runs a dedicated server whose default user has only the permissions that a test specifies. Requires Redis 6 or later.</summary>
 public sealed class RestrictedRedis : IAsyncDisposable
 {
-    private RestrictedRedis(RedisServer server, RespConnection administrator) => (Server, Administrator) = (server, administrator);
+    private RestrictedRedis(RedisServer server, RespConnection administrator)
+    {
+        Server = server;
+        Administrator = administrator;
+    }
 
     /// <summary>Gets the server. Its connection string uses the restricted user.</summary>
     public RedisServer Server { get; }

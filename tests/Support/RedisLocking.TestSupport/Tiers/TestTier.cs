@@ -12,6 +12,6 @@ public enum TestTier
     /// <summary>The test requires Linux, other programs, multiple servers, signals, or real timers.</summary>
     System,
 
-    /// <summary>The test has the requirements of <see cref="System"/>, and injects seeded faults or generates high load.</summary>
+    /// <summary>The test has the requirements of <see cref="TestTier.System"/>, and injects seeded faults or generates high load.</summary>
     Campaign,
 }

@@ -10,7 +10,12 @@ public sealed class RedisBehindOneName : IAsyncDisposable
 
     private static readonly RedisServerOptions Options = new() { ExtraArguments = ["--repl-diskless-sync-delay", "0"] };
 
-    private RedisBehindOneName(RedisServer former, RedisServer next) => (Former, Next, Name) = (former, next, TcpProxy.Start(former.Port));
+    private RedisBehindOneName(RedisServer former, RedisServer next)
+    {
+        Former = former;
+        Next = next;
+        Name = TcpProxy.Start(former.Port);
+    }
 
     /// <summary>Gets the server that is initially the primary.</summary>
     public RedisServer Former { get; }

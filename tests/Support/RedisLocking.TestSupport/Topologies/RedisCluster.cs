@@ -19,7 +19,11 @@ public sealed class RedisCluster : IAsyncDisposable
     private readonly int _primaries;
     private TimeSpan _nodeTimeout;
 
-    private RedisCluster(int primaries, TimeSpan nodeTimeout) => (_primaries, _nodeTimeout) = (primaries, nodeTimeout);
+    private RedisCluster(int primaries, TimeSpan nodeTimeout)
+    {
+        _primaries = primaries;
+        _nodeTimeout = nodeTimeout;
+    }
 
     /// <summary>Gets all nodes: the initial primaries, followed by their replicas.</summary>
     public IReadOnlyList<RedisServer> Nodes => _nodes;
@@ -213,7 +217,8 @@ public sealed class RedisCluster : IAsyncDisposable
     {
         for (var number = 0; number < _primaries; number++)
         {
-            var (first, end) = (number * Slots / _primaries, (number + 1) * Slots / _primaries);
+            var first = number * Slots / _primaries;
+            var end = (number + 1) * Slots / _primaries;
             await _nodes[number].CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(first, end - first).Select(Text)]);
             if (_nodes.ElementAtOrDefault(number + _primaries) is { } replica)
                 await replica.CliAsync("CLUSTER", "REPLICATE", _ids[_nodes[number]]);

@@ -14,7 +14,9 @@ public sealed class RedisTls : IAsyncDisposable
 
     private RedisTls(RedisServer server, X509Certificate2 certificate, int port, string folder)
     {
-        (Server, Certificate, Port) = (server, certificate, port);
+        Server = server;
+        Certificate = certificate;
+        Port = port;
         _folder = folder;
     }
 

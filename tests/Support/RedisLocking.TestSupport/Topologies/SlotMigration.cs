@@ -14,7 +14,9 @@ public sealed class SlotMigration
     internal SlotMigration(int slot, RedisServer from, RedisServer to, string toId)
     {
         _slot = slot.ToString(CultureInfo.InvariantCulture);
-        (_from, _to, _toId) = (from, to, toId);
+        _from = from;
+        _to = to;
+        _toId = toId;
     }
 
     /// <summary>Moves all keys that are in the slot. New keys are created on the destination node.</summary>

@@ -39,8 +39,11 @@ public sealed partial class VendorRule
     /// <summary>Gets a rule that limits a script to the keys in KEYS, unless it starts with <c>--!df flags=allow-undeclared-keys</c>.</summary>
     public static VendorRule DeclaredKeysOnly { get; } = new()
     {
-        InScript = script => DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';')
-            .Contains("allow-undeclared-keys") ? null : ScriptWrapper.Rule("declared-keys.lua"),
+        InScript = script =>
+        {
+            var flags = DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';');
+            return flags.Contains("allow-undeclared-keys") ? null : ScriptWrapper.Rule("declared-keys.lua");
+        },
     };
 
     /// <summary>Gets a function that returns the error for a rejected call, or null if the call is allowed.</summary>
@@ -72,11 +75,16 @@ public sealed partial class VendorRule
 
     private static VendorRule KeepTogether<TPlace>(Func<string, TPlace> placeOf) => new()
     {
-        Check = call => call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" } ? null
-            : call.KeysOfTransaction.Concat(call.Keys).DistinctBy(placeOf).Take(2).ToArray() is [var first, var other]
-                ? $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')"
-                    .ReplaceLineEndings(" ")
-                : null,
+        Check = call =>
+        {
+            if (call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" })
+                return null;
+            if (call.KeysOfTransaction.Concat(call.Keys).DistinctBy(placeOf).Take(2).ToArray() is not [var first, var other])
+                return null;
+
+            return $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')"
+                .ReplaceLineEndings(" ");
+        },
     };
 
     private static string Refusal(string[] commands, string error) => ScriptWrapper.Rule("refuse.lua", ScriptWrapper.SetOf(commands), $"'{error}'");

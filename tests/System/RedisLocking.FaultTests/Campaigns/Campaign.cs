@@ -26,7 +26,12 @@ internal sealed class Campaign
     private readonly List<HistoryEvent> _faults = [];
     private readonly List<Window> _windows = [];
 
-    private Campaign(CampaignPlan plan, Arena arena) => (_plan, _arena, _figures) = (plan, arena, new ServerFigures(arena.Servers));
+    private Campaign(CampaignPlan plan, Arena arena)
+    {
+        _plan = plan;
+        _arena = arena;
+        _figures = new ServerFigures(arena.Servers);
+    }
 
     public static async Task<CampaignReport> RunAsync(CampaignPlan plan)
     {

@@ -45,7 +45,8 @@ internal static class LongCampaign
     private static (double Minutes, int Seed, string? Topology, string[]? Faults)? Parse(string[] options)
     {
         var values = options.Chunk(2).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1));
-        var (minutes, seed) = (values.GetValueOrDefault("--minutes", "60"), values.GetValueOrDefault("--seed", "1"));
+        var minutes = values.GetValueOrDefault("--minutes", "60");
+        var seed = values.GetValueOrDefault("--seed", "1");
         var areKnown = values.Keys.All(name => name is "--minutes" or "--seed" or "--topology" or "--faults");
         if (!areKnown)
             return null;

@@ -13,7 +13,8 @@ public sealed class MinHoldTests
         new Story().Held("a", 80, 90, token: 1, asked: 0, minHold: 100).Held("b", 100, 110, token: 2).Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void A_release_without_an_answer_promises_nothing() => Released(ReleaseOutcome.Unknown).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
+    public void A_release_without_an_answer_promises_nothing() =>
+        Released(ReleaseOutcome.Unknown).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void A_fault_that_loses_the_lock_ends_the_time() =>

@@ -18,7 +18,8 @@ public sealed class NoStuckLockTests
         LeftAfter(new Closed(Ms(60), "a", Began: Ms(10))).OnlyViolation().Excerpt.OfType<Closed>().ShouldHaveSingleItem();
 
     [Fact]
-    public void A_closing_that_may_have_given_up_may_leave_a_lock() => LeftAfter(new Closed(Ms(1010), "a", Began: Ms(10))).Check().IsClean.ShouldBeTrue();
+    public void A_closing_that_may_have_given_up_may_leave_a_lock() =>
+        LeftAfter(new Closed(Ms(1010), "a", Began: Ms(10))).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void A_slow_closing_of_another_process_or_before_the_first_ask_excuses_nothing()
@@ -42,7 +43,8 @@ public sealed class NoStuckLockTests
     }
 
     [Fact]
-    public void Refusals_with_a_holder_between_them_are_clean() => Refusals(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
+    public void Refusals_with_a_holder_between_them_are_clean() =>
+        Refusals(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
 
     private static Story Probe() => new Story().Then(new Asked(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
 

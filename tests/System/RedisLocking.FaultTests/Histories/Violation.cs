@@ -11,7 +11,8 @@ internal sealed record Violation(string Check, string Sentence, IReadOnlyList<Hi
         List<HistoryEvent> shown = [.. events];
         if (shown.Count > 0)
         {
-            var (first, last) = (shown.Min(one => one.At), shown.Max(one => one.At));
+            var first = shown.Min(one => one.At);
+            var last = shown.Max(one => one.At);
             shown.AddRange(history.Events.OfType<Fault>().Where(fault => fault.At <= last && fault.Until >= first));
         }
 

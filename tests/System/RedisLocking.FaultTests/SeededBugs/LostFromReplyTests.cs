@@ -30,7 +30,8 @@ public sealed class LostFromReplyTests
         run.Network.PassReplies();
 
         var lease = (await asking)!;
-        var (granted, other) = (Clock.Now, run.AskAsync("b", b, SeededRun.Long));
+        var granted = Clock.Now;
+        var other = run.AskAsync("b", b, SeededRun.Long);
         for (TimeSpan? heldByTheOther = null; heldByTheOther is null || Clock.Now < heldByTheOther + TimeSpan.FromMilliseconds(300);)
         {
             await Task.Delay(10);

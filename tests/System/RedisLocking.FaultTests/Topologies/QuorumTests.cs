@@ -74,7 +74,8 @@ public sealed class QuorumTests(ITestOutputHelper output)
         for (; !done.IsCancellationRequested; times++)
         {
             random.Shuffle(servers = [.. servers]);
-            var (killed, other) = (servers[0], servers[1]);
+            var killed = servers[0];
+            var other = servers[1];
             var otherIsStopped = random.Next(2) == 0;
             await killed.KillAsync();
             if (otherIsStopped)

@@ -24,7 +24,8 @@ internal sealed class BacklogAndFlush : CampaignFault
 
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
-        var (worker, prefix) = (arena.Workers[random.Next(arena.Workers.Count)], ProbeLocks.NewPrefix(random));
+        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var prefix = ProbeLocks.NewPrefix(random);
         await worker.TellAsync($"backlog {prefix}");
         var backlog = ProbeLocks.FindStuckAsync(arena, worker, prefix);
         var readings = new List<CounterRead>();

@@ -13,8 +13,12 @@ internal sealed class BadApplicationCode : ProbedFault
     private readonly Func<Random, string> _command;
     private readonly bool _isPartitioned;
 
-    private BadApplicationCode(string name, Func<Random, string> command, bool isPartitioned = false) =>
-        (Name, _command, _isPartitioned) = (name, command, isPartitioned);
+    private BadApplicationCode(string name, Func<Random, string> command, bool isPartitioned = false)
+    {
+        Name = name;
+        _command = command;
+        _isPartitioned = isPartitioned;
+    }
 
     public static BadApplicationCode Slow { get; } = new("slow application code", random => FormattableString.Invariant($"delay {random.Next(3, 800)}"));
 

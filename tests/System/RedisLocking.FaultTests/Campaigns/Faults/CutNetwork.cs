@@ -7,7 +7,12 @@ internal sealed class CutNetwork : CampaignFault
 {
     private readonly Action<TcpProxy> _hold, _pass;
 
-    private CutNetwork(string where, Action<TcpProxy> hold, Action<TcpProxy> pass) => (Name, _hold, _pass) = ($"one-way partition {where}", hold, pass);
+    private CutNetwork(string where, Action<TcpProxy> hold, Action<TcpProxy> pass)
+    {
+        Name = $"one-way partition {where}";
+        _hold = hold;
+        _pass = pass;
+    }
 
     public static CutNetwork ToServer { get; } = new("to the server", network => network.HoldRequests(), network => network.PassRequests());
 
@@ -18,7 +23,8 @@ internal sealed class CutNetwork : CampaignFault
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
         var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var (length, breaks) = (Between(random, 100, 3000), random.Next(2) == 0);
+        var length = Between(random, 100, 3000);
+        var breaks = random.Next(2) == 0;
         var networks = worker.Access.SomeNetworks(random);
         foreach (var network in networks)
             _hold(network);

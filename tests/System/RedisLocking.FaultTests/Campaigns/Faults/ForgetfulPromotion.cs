@@ -24,7 +24,8 @@ internal sealed class ForgetfulPromotion(string name, GuardedPair pair, Func<Tas
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
         var first = random.Next(arena.Workers.Count);
-        var (holder, waiter) = (arena.Workers[first], arena.Workers[(first + 1) % arena.Workers.Count]);
+        var holder = arena.Workers[first];
+        var waiter = arena.Workers[(first + 1) % arena.Workers.Count];
         await holder.TellAsync("stay");
         await pair.CutReplicaOffAsync();
         await holder.TellAsync($"keep {Forgotten} session");

@@ -33,7 +33,8 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
 
     protected override async Task HappenToAsync(CampaignWorker worker, Random random)
     {
-        var (networks, first) = (worker.Access.Networks.ToList(), random.Next(100));
+        var networks = worker.Access.Networks.ToList();
+        var first = random.Next(100);
         if (random.Next(2) == 0)
             await KeepLeasesAsync(worker);
         worker.Access.DelayReplies(Delay);

@@ -14,7 +14,8 @@ internal sealed class ManyTtls(string name) : CampaignFault
 
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
-        var (worker, prefix) = (arena.Workers[random.Next(arena.Workers.Count)], ProbeLocks.NewPrefix(random));
+        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var prefix = ProbeLocks.NewPrefix(random);
         worker.Access.DelayReplies(Between(random, 35, 55));
         await worker.TellAsync($"ttls {prefix}");
         await ProbeLocks.FindStuckAsync(arena, worker, prefix);

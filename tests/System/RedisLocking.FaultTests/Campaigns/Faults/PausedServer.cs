@@ -8,7 +8,8 @@ internal sealed class PausedServer(TimeSpan longest) : CampaignFault
 
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
-        var (one, length) = (random.Next(), Between(random, 100, (int)longest.TotalMilliseconds));
+        var one = random.Next();
+        var length = Between(random, 100, (int)longest.TotalMilliseconds);
         var primaries = await arena.Servers.PrimariesAsync();
         var server = primaries[one % primaries.Count];
         server.Pause();

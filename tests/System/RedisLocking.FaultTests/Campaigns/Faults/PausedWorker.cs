@@ -9,7 +9,11 @@ internal sealed class PausedWorker : CampaignFault
 
     private readonly Func<CampaignWorker, bool> _isReady;
 
-    private PausedWorker(string who, Func<CampaignWorker, bool> isReady) => (Name, _isReady) = ($"stopped {who}", isReady);
+    private PausedWorker(string who, Func<CampaignWorker, bool> isReady)
+    {
+        Name = $"stopped {who}";
+        _isReady = isReady;
+    }
 
     public static PausedWorker Holder { get; } = new("holder", worker => worker.Holds);
 

@@ -8,7 +8,9 @@ internal sealed class SlowNetwork : CampaignFault
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
         var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var (delay, length, isToServer) = (Between(random, 5, 400), Between(random, 500, 3000), random.Next(2) == 0);
+        var delay = Between(random, 5, 400);
+        var length = Between(random, 500, 3000);
+        var isToServer = random.Next(2) == 0;
         var networks = worker.Access.SomeNetworks(random);
         foreach (var network in networks)
             (network.DelayToServer, network.DelayToClient) = isToServer ? (delay, TimeSpan.Zero) : (TimeSpan.Zero, delay);

@@ -9,7 +9,11 @@ internal sealed class ClusterServers : CampaignServers
 {
     private readonly RedisCluster _cluster;
 
-    private ClusterServers(RedisCluster cluster, bool isGuarded) => (_cluster, AreHeldOff) = (cluster, isGuarded);
+    private ClusterServers(RedisCluster cluster, bool isGuarded)
+    {
+        _cluster = cluster;
+        AreHeldOff = isGuarded;
+    }
 
     public override IReadOnlyList<RedisServer> All => _cluster.Nodes;
 

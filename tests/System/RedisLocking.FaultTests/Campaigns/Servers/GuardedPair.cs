@@ -13,7 +13,12 @@ internal sealed class GuardedPair : CampaignServers
     private readonly RedisBehindOneName _redis;
     private RedisServer _primary, _replica;
 
-    private GuardedPair(RedisBehindOneName redis) => (_redis, _primary, _replica) = (redis, redis.Former, redis.Next);
+    private GuardedPair(RedisBehindOneName redis)
+    {
+        _redis = redis;
+        _primary = redis.Former;
+        _replica = redis.Next;
+    }
 
     public override IReadOnlyList<RedisServer> All => [_redis.Former, _redis.Next];
 

@@ -22,8 +22,11 @@ internal sealed class OneServer : CampaignServers
         string? trusted = null,
         RequestRewriter? rewriter = null)
     {
-        (_server, Faults, _owner) = (server, faults, owner ?? server);
-        (_options, _trusted) = (options, trusted);
+        _server = server;
+        Faults = faults;
+        _owner = owner ?? server;
+        _options = options;
+        _trusted = trusted;
         _network = () => TcpProxy.Start(port ?? server.Port, rewriter);
     }
 
