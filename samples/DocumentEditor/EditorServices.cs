@@ -7,7 +7,7 @@ namespace DocumentEditor;
 
 public static class EditorServices
 {
-    /// <summary>Locks over Redis when <c>ConnectionStrings:Redis</c> is set, in memory (one process) otherwise.</summary>
+    /// <summary>Adds the sample's services. Locks use Redis if <c>ConnectionStrings:Redis</c> is set, and are otherwise in memory.</summary>
     public static async Task AddDocumentEditorAsync(this IHostApplicationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -26,6 +26,6 @@ public static class EditorServices
 
         services.AddHealthChecks().AddLocking();
         services.AddProblemDetails();
-        services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Or Development answers 500 to bad JSON.
+        services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Otherwise, invalid JSON causes a 500 in Development.
     }
 }

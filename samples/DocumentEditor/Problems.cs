@@ -2,21 +2,18 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace DocumentEditor;
 
-/// <summary>What the page is told when something is not done: problem details (RFC 9457), whose <c>detail</c> it shows as it is.</summary>
+/// <summary>Creates the error responses as problem details (RFC 9457). The page displays <c>detail</c> unchanged.</summary>
 public static class Problems
 {
     public static ProblemHttpResult SomebodyElseEdits(string? editor) => Problem(StatusCodes.Status409Conflict,
         "Somebody else is editing", $"{editor ?? "Somebody"} is editing this document.");
 
-    /// <summary>
-    /// Whether the lease was found ended or the database refused its token, the editor's situation is the same, and so is the
-    /// sentence.
-    /// </summary>
+    /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
     public static ProblemHttpResult EditHasEnded() => Problem(StatusCodes.Status410Gone,
-        "Your edit has ended", "Your edit has ended: it was taken over, or not heard of for too long. Nothing more of it is saved. What you typed is still in this page.");
+        "Your edit has ended", "Your edit has ended: it was taken over or timed out. Further changes are not saved. What you typed is still in this page.");
 
     public static ProblemHttpResult NotYourEdit() => Problem(StatusCodes.Status400BadRequest,
-        "Not your edit", "The handle is not of an edit of this document by you.");
+        "Not your edit", "The handle does not belong to your edit of this document.");
 
     public static ProblemHttpResult InvalidText() => Problem(StatusCodes.Status400BadRequest,
         "The text is not valid", $"A text has at most {Documents.Document.MaxLength:N0} characters, and none of them is U+0000.");
@@ -25,7 +22,7 @@ public static class Problems
         "The name is not valid", $"A name has 1 to {SignIn.UserName.MaxLength} characters, and no control characters.");
 
     public static ProblemHttpResult Unavailable() => Problem(StatusCodes.Status503ServiceUnavailable,
-        "Try again", "Something that is needed does not answer. Nobody knows whether this was done; try again in a moment.");
+        "Try again", "A required service is unavailable, so the result of the operation is unknown. Try again in a moment.");
 
     private static ProblemHttpResult Problem(int status, string title, string detail) => TypedResults.Problem(detail, statusCode: status, title: title);
 }

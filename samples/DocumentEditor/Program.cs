@@ -10,11 +10,11 @@ var app = builder.Build();
 app.UseExceptionHandler();
 app.UseMiddleware<FailureMiddleware>();
 app.UseStatusCodePages();
-app.UseDefaultFiles(); // wwwroot: index.html is the list,
+app.UseDefaultFiles(); // Serves wwwroot/index.html, which lists the documents.
 app.UseStaticFiles();
 app.UseAuthentication();
 app.UseAuthorization();
-app.MapFallbackToFile("/documents/{id:int}", "document.html"); // and this one document.
+app.MapFallbackToFile("/documents/{id:int}", "document.html"); // Serves the page for a single document.
 app.MapSignIn();
 app.MapDocuments();
 app.MapEditing();

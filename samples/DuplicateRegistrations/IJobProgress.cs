@@ -1,6 +1,6 @@
 namespace DuplicateRegistrations;
 
-/// <summary>Who wants to know how far the job is.</summary>
+/// <summary>Receives progress updates from the job.</summary>
 internal interface IJobProgress
 {
     void Says(string sentence);

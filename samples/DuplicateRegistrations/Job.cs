@@ -4,12 +4,12 @@ using DuplicateRegistrations.Registrations;
 
 namespace DuplicateRegistrations;
 
-/// <summary>Both runs, one after the other, over the Redis that was named or a private server.</summary>
+/// <summary>Runs the registrations without and then with the lock, on the specified Redis server or a private one.</summary>
 internal static class Job
 {
-    /// <param name="options">What is asked for.</param>
-    /// <param name="progress">Told how many users of which run are done.</param>
-    /// <param name="cancellationToken">Stops everything that was started.</param>
+    /// <param name="options">The command-line options.</param>
+    /// <param name="progress">Receives the number of completed users in each run.</param>
+    /// <param name="cancellationToken">Cancels the job and stops its processes.</param>
     public static async Task<JobResult> RunAsync(JobOptions options, IJobProgress progress, CancellationToken cancellationToken)
     {
         if (options.Redis is { } named)

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace DuplicateRegistrations;
 
-/// <summary>Turns the signals that ask a program to end into a cancellation, so that everything it started is stopped first.</summary>
+/// <summary>Converts termination signals to cancellation, so that child processes are stopped before the program exits.</summary>
 internal sealed class StopSignals : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();

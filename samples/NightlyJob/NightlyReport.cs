@@ -2,7 +2,7 @@ using RedisLocking.Jobs;
 
 namespace NightlyJob;
 
-/// <summary>One instance writes the report of each night. If that instance dies first, another one starts again.</summary>
+/// <summary>Writes the nightly report on one instance. If that instance crashes before it finishes, another instance runs the job again.</summary>
 public sealed class NightlyReport(ILogger<NightlyReport> logger) : ICronJob
 {
     public async Task RunAsync(JobRun run, CancellationToken cancellationToken)

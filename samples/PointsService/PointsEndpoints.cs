@@ -12,7 +12,7 @@ public static class PointsEndpoints
 {
     public static void MapPoints(this IEndpointRouteBuilder endpoints)
     {
-        // A PUT: the registration may send it twice when an answer got lost, and the user has the points once.
+        // PUT is idempotent, so the user receives the points once even if the request is retried after a lost response.
         endpoints.MapPut("/points/{userId:guid}", async (Guid userId, PointsGrant grant, IPointsLedger ledger) =>
         {
             if (grant.Points < 0)

@@ -8,7 +8,7 @@ else
     builder.Services.AddSingleton<IPointsLedger, MemoryPointsLedger>();
 builder.Services.AddProblemDetails();
 builder.Services.AddHealthChecks();
-builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Or Development answers 500 to bad JSON.
+builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Otherwise, invalid JSON causes a 500 in Development.
 
 var app = builder.Build();
 app.UseExceptionHandler();

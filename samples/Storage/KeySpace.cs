@@ -1,6 +1,6 @@
 namespace Samples.Storage;
 
-/// <summary>What stands before every key of a sample (setting <c>KeySpace</c>; empty unless set), so that two of them share one Redis in peace.</summary>
+/// <summary>Represents the optional prefix of a sample's keys (the <c>KeySpace</c> setting), which lets multiple samples share a Redis server.</summary>
 public sealed record KeySpace(string? Name)
 {
     public string Prefixed(string key) => string.IsNullOrEmpty(Name) ? key : $"{Name}:{key}";

@@ -2,15 +2,15 @@ using System.Collections.Concurrent;
 
 namespace Samples.Storage;
 
-/// <summary>Who has how many points. A grant sets them, so that granting twice is granting once.</summary>
+/// <summary>Stores each user's points. A grant sets the balance instead of adding to it, so it's idempotent.</summary>
 public interface IPointsLedger
 {
     Task GrantAsync(Guid userId, int points);
 
-    /// <summary>0 for a user without any.</summary>
+    /// <summary>Returns a user's points, or 0 if the user has none.</summary>
     Task<int> BalanceAsync(Guid userId);
 
-    /// <summary>The points of all users together.</summary>
+    /// <summary>Returns the sum of all users' points.</summary>
     Task<long> TotalAsync();
 }
 

@@ -3,8 +3,7 @@ using StackExchange.Redis;
 namespace Samples.Storage;
 
 /// <summary>
-/// The Redis that a sample keeps its own data in. Every call has a deadline: the client's asynchronous calls have none, so
-/// a server that hangs would leave a request waiting for good.
+/// Provides access to a sample's data in Redis. Every call has a timeout, so that an unresponsive server can't block a request indefinitely.
 /// </summary>
 public sealed class SampleRedis(IConnectionMultiplexer connection, KeySpace keys)
 {
@@ -17,7 +16,7 @@ public sealed class SampleRedis(IConnectionMultiplexer connection, KeySpace keys
         ArgumentNullException.ThrowIfNull(call);
         var answer = await call(connection.GetDatabase()).WaitAsync(Deadline);
 
-        // Version 1.2 of the client continues on the thread that reads the replies: the caller's work would hold up the others'.
+        // StackExchange.Redis 1.2 runs continuations on the thread that reads replies. Yield so that the caller doesn't block that thread.
         await Task.Yield();
         return answer;
     }

@@ -4,18 +4,15 @@ namespace Samples.Storage;
 
 public static class SampleStorage
 {
-    /// <summary>
-    /// Registers the connection that the setting <c>ConnectionStrings:Redis</c> names, for the locks and the sample's data
-    /// alike.
-    /// </summary>
-    /// <returns>false: it names none, and the sample keeps everything in memory.</returns>
+    /// <summary>Registers the connection in <c>ConnectionStrings:Redis</c> for both the locks and the sample's data.</summary>
+    /// <returns>false if the setting is empty, in which case the sample stores everything in memory.</returns>
     public static async Task<bool> AddRedisIfConfiguredAsync(this IHostApplicationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         if (builder.Configuration.GetConnectionString("Redis") is not { Length: > 0 } connectionString)
             return false;
 
-        // Connected before the first request: a burst that waits for a connection to be made leaves no thread to make it.
+        // Connect at startup. Otherwise, a burst of requests that wait for the connection could starve the thread pool that must establish it.
         var connection = await ConnectAsync(connectionString);
         builder.Services.AddSingleton<IConnectionMultiplexer>(_ => connection);
         builder.Services.AddSingleton(builder.KeySpace());
@@ -32,7 +29,7 @@ public static class SampleStorage
     private static Task<ConnectionMultiplexer> ConnectAsync(string connectionString)
     {
         var options = ConfigurationOptions.Parse(connectionString);
-        options.AbortOnConnectFail = false; // A Redis that is down answers 503 until it is back; it does not stop the start.
+        options.AbortOnConnectFail = false; // Start even if Redis is unavailable. Requests return 503 until it recovers.
         return ConnectionMultiplexer.ConnectAsync(options);
     }
 }

@@ -5,9 +5,9 @@ using Transfers.Accounts;
 using Transfers.Orders;
 using Transfers.Processes;
 
-// Transfers between 100 accounts by 8 processes, of which one is killed every 5 s; the total is looked at all the while.
-//   dotnet run --project samples/Transfers -- localhost:6379 60     over a Redis, for 60 s (20 s if it is not said)
-//   dotnet run --project samples/Transfers                          8 tasks of one process, in memory
+// Eight processes transfer money between 100 accounts. One is killed every 5 seconds, and the total is checked continuously.
+//   dotnet run --project samples/Transfers -- localhost:6379 60     uses Redis for 60 seconds (default: 20)
+//   dotnet run --project samples/Transfers                          uses 8 tasks in one process, in memory
 const int Processes = 8;
 var killEvery = TimeSpan.FromSeconds(5);
 var time = TimeProvider.System;

@@ -3,15 +3,15 @@ using UserRegistration.Users;
 
 namespace UserRegistration;
 
-/// <summary>The answer of <c>GET /points/{userId}</c>.</summary>
+/// <summary>The response to <c>GET /points/{userId}</c>.</summary>
 public sealed record PointsResponse(Guid UserId, int Points);
 
-/// <summary>What has come of the registrations, for those who look on.</summary>
+/// <summary>Maps the endpoints that return the stored users and their points.</summary>
 public static class LookupEndpoints
 {
     public static void MapLookups(this IEndpointRouteBuilder endpoints)
     {
-        // Every row that is stored for the name: more than one is what the lock is there to prevent.
+        // Returns every row for the name. The lock prevents more than one.
         endpoints.MapGet("/users", async (string? userName, IUserStore users) =>
             UserName.TryParse(userName, out var name) ? Results.Ok(await users.FindAsync(name)) : Problems.InvalidUserName());
 

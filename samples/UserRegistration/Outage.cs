@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace UserRegistration;
 
-/// <summary>Something that a registration needs beside its lock does not answer: nobody's mistake, and worth another try.</summary>
+/// <summary>Identifies transient failures of the user store or the points service, after which a request can be retried.</summary>
 public static class Outage
 {
     public static bool Is(Exception failure) => failure
@@ -12,7 +12,7 @@ public static class Outage
         or HttpRequestException or TaskCanceledException { InnerException: TimeoutException }; // the points service
 }
 
-/// <summary>Answers an outage with 503.</summary>
+/// <summary>Returns 503 when a dependency is unavailable.</summary>
 public sealed class OutageHandler(ILogger<OutageHandler> logger) : IExceptionHandler
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
@@ -21,7 +21,7 @@ public sealed class OutageHandler(ILogger<OutageHandler> logger) : IExceptionHan
         if (!Outage.Is(exception))
             return false;
 
-        logger.LogWarning(exception, "{Method} {Path} is answered with 503", httpContext.Request.Method, httpContext.Request.Path);
+        logger.LogWarning(exception, "{Method} {Path} failed with status 503", httpContext.Request.Method, httpContext.Request.Path);
         httpContext.Response.Headers.RetryAfter = "1";
         await Problems.Unavailable().ExecuteAsync(httpContext);
         return true;

@@ -3,7 +3,7 @@ using RedisLocking;
 
 namespace UserRegistration;
 
-/// <summary>What this API answers when it does not register: problem details (RFC 9457), told apart by their <c>type</c>.</summary>
+/// <summary>Creates the error responses as problem details (RFC 9457), each with a distinct <c>type</c>.</summary>
 public static class Problems
 {
     public const string InProgressType = "urn:redislocking:samples:RegistrationInProgress";
@@ -15,15 +15,15 @@ public static class Problems
         "The user name is not valid", $"userName must have 1 to {Users.UserName.MaxLength} characters, not counting the white space around it, and neither braces nor control characters.");
 
     public static ProblemHttpResult RegistrationInProgress() => Problem(StatusCodes.Status409Conflict, InProgressType,
-        "The registration is in progress", "Another request registers this user name at this moment.");
+        "The registration is in progress", "Another request is registering this user name.");
 
     public static ProblemHttpResult UserAlreadyRegistered() => Problem(StatusCodes.Status409Conflict, AlreadyRegisteredType,
         "The user is already registered", "A user of this name exists.");
 
     public static ProblemHttpResult Unavailable() => Problem(StatusCodes.Status503ServiceUnavailable, UnavailableType,
-        "Registration is unavailable", "Something that it needs does not answer. Try again in a moment.");
+        "Registration is unavailable", "A required service is unavailable. Try again in a moment.");
 
-    /// <summary>Says in this API's words why a request was refused that did not get its lock.</summary>
+    /// <summary>Replaces the library's problem details for a rejected request with this API's equivalents.</summary>
     public static ValueTask Explain(LockRejectedContext rejected)
     {
         ArgumentNullException.ThrowIfNull(rejected);
@@ -32,7 +32,7 @@ public static class Problems
             LockRejectionReason.Conflict => RegistrationInProgress(),
             LockRejectionReason.Unavailable => Unavailable(),
             LockRejectionReason.InvalidRequest => InvalidUserName(),
-            _ => null, // About the Idempotency-Key: the words are good as they are.
+            _ => null, // Keep the default text for idempotency errors.
         };
         if (problem is not null && problem.StatusCode == rejected.ProblemDetails.Status)
         {

@@ -3,6 +3,6 @@ using RedisLocking;
 
 namespace UserRegistration;
 
-/// <summary>Registers a user once, however many servers are asked to at the same time. The answer is null when the name is taken.</summary>
+/// <summary>Registers a user once, even if multiple instances receive the request concurrently. The result is null if the name exists.</summary>
 [Locked("register:{UserName|trim|lower}")]
 public sealed record RegisterUser(string UserName) : IRequest<RegistrationResponse?>;

@@ -5,7 +5,7 @@ using UserRegistration.Users;
 
 namespace UserRegistration;
 
-/// <summary>Runs under the lock of the user's name.</summary>
+/// <summary>Handles a registration while the lock on the user name is held.</summary>
 public sealed class RegisterUserHandler(IUserStore users, PointsDelivery points, ILockLeaseAccessor held, TimeProvider time)
     : IRequestHandler<RegisterUser, RegistrationResponse?>
 {
@@ -16,11 +16,11 @@ public sealed class RegisterUserHandler(IUserStore users, PointsDelivery points,
         ArgumentNullException.ThrowIfNull(request);
         var name = UserName.Parse(request.UserName);
 
-        // Under the lock: a request that had looked before the first one stored would register after it.
+        // This check must run under the lock. Otherwise, two requests could both pass it before either stores the user.
         if ((await users.FindAsync(name)).Count > 0)
             return null;
 
-        // A client that hangs up stops nothing: half a registration helps nobody.
+        // The cancellation token isn't used, so a client that disconnects doesn't interrupt the registration.
         var now = time.GetUtcNow();
         var user = new User(Guid.CreateVersion7(now), name.Typed, now);
         var grant = new PointsGrant(user.Id, WelcomePoints);

@@ -16,7 +16,7 @@ public static class RegistrationEndpoints
             return await sender.Send(new RegisterUser(name.Typed), cancellationToken) is { } registered
                 ? Created(registered)
                 : Problems.UserAlreadyRegistered();
-        }).RequireIdempotency(new IdempotentAttribute { WaitMilliseconds = 0 }); // Every duplicate learns at once that a registration is in progress.
+        }).RequireIdempotency(new IdempotentAttribute { WaitMilliseconds = 0 }); // Reject concurrent duplicates immediately.
     }
 
     internal static IResult Created(RegistrationResponse registered) =>

@@ -8,7 +8,7 @@ namespace UserRegistration;
 
 public static class RegistrationServices
 {
-    /// <summary>Locks over Redis when <c>ConnectionStrings:Redis</c> is set, in memory (one process) otherwise.</summary>
+    /// <summary>Adds the sample's services. Locks use Redis if <c>ConnectionStrings:Redis</c> is set, and are otherwise in memory.</summary>
     public static async Task AddRegistrationAsync(this IHostApplicationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -20,14 +20,14 @@ public static class RegistrationServices
         services.AddProblemDetails();
         services.AddExceptionHandler<OutageHandler>();
         services.AddSingleton(TimeProvider.System);
-        services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Or Development answers 500 to bad JSON.
+        services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Otherwise, invalid JSON causes a 500 in Development.
 
         var onRedis = await builder.AddRedisIfConfiguredAsync();
         if (!onRedis)
             services.AddInMemoryLocking();
 
         builder.AddUsers(onRedis);
-        builder.AddPoints(onRedis); // After the users: its sender looks for points in their tables as soon as it has started.
+        builder.AddPoints(onRedis); // Must follow AddUsers, because PointsSender reads the tables that are created there.
         builder.AddDemonstration();
     }
 }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests;
 
-/// <summary>The OpenAPI document.</summary>
+/// <summary>Tests the OpenAPI document.</summary>
 [Tier.Unit]
 public sealed class ApiDescriptionTests
 {

@@ -1,15 +1,15 @@
 namespace DocumentEditor.Documents;
 
-/// <summary>A document as it is stored.</summary>
+/// <summary>Represents a stored document.</summary>
 public sealed record Document(int Id, string Title, string Text, string? SavedBy)
 {
-    /// <summary>In UTF-16 characters.</summary>
+    /// <summary>The maximum length of the text, in UTF-16 characters.</summary>
     public const int MaxLength = 100_000;
 
-    /// <summary>Whether it can be stored: PostgreSQL's text takes every character but U+0000.</summary>
+    /// <summary>Returns whether the text can be stored. PostgreSQL doesn't allow the character U+0000.</summary>
     public static bool IsText(string? text) => text is { Length: <= MaxLength } && !text.Contains('\0', StringComparison.Ordinal);
 
-    /// <summary>What there is when the sample is started for the first time.</summary>
+    /// <summary>Gets the documents that are created when the sample first starts.</summary>
     public static IReadOnlyList<Document> Examples { get; } =
     [
         new(1, "Opening speech", "Dear guests,\n\nit is a pleasure to see so many of you.", null),

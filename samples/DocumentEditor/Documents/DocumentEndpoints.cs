@@ -2,13 +2,13 @@ using DocumentEditor.Editing;
 
 namespace DocumentEditor.Documents;
 
-/// <summary>A line of <c>GET /api/documents</c>.</summary>
+/// <summary>An item in the response to <c>GET /api/documents</c>.</summary>
 public sealed record ListedDocument(int Id, string Title, EditorInfo? Editor);
 
-/// <summary>The answer of <c>GET /api/documents/{id}</c>.</summary>
+/// <summary>The response to <c>GET /api/documents/{id}</c>.</summary>
 public sealed record ShownDocument(int Id, string Title, string Text, string? SavedBy, EditorInfo? Editor);
 
-/// <summary>Documents, and who edits them, for all to see.</summary>
+/// <summary>Maps the anonymous endpoints that return documents and their current editors.</summary>
 public static class DocumentEndpoints
 {
     public static void MapDocuments(this IEndpointRouteBuilder endpoints)

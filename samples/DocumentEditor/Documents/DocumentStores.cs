@@ -5,7 +5,7 @@ namespace DocumentEditor.Documents;
 
 public static class DocumentStores
 {
-    /// <summary>Documents in PostgreSQL when <c>ConnectionStrings:Documents</c> is set, in this process's memory otherwise.</summary>
+    /// <summary>Stores documents in PostgreSQL if <c>ConnectionStrings:Documents</c> is set, and otherwise in memory.</summary>
     public static void AddDocuments(this IHostApplicationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -3,8 +3,8 @@ using RedisLocking;
 namespace DocumentEditor.Documents;
 
 /// <summary>
-/// Where documents are kept. It remembers the greatest token of each document's lock that it has seen, and refuses smaller ones:
-/// the lock cannot stop an editor's save that was under way when the document went to somebody else, the store can.
+/// Stores documents. The store records the highest fencing token of each document's lock and rejects lower ones, because the lock alone can't
+/// stop a save that was in flight when another user took over the document.
 /// </summary>
 public interface IDocumentStore
 {
@@ -12,14 +12,14 @@ public interface IDocumentStore
 
     Task<Document?> FindAsync(int id);
 
-    /// <summary>Reads the document for its new editor. From here on the saves of earlier ones are refused; what they saved before is in the text.</summary>
-    /// <exception cref="LockLostException">The lease has ended.</exception>
+    /// <summary>Reads the document for its new editor. The text includes all previous saves, and later saves by previous editors are rejected.</summary>
+    /// <exception cref="LockLostException">The lease is no longer valid.</exception>
     Task<Document?> OpenAsync(int id, ILockLease lease);
 
     /// <summary>Stores the text.</summary>
-    /// <exception cref="LockLostException">The lease has ended, or somebody had the document after it. Nothing was stored.</exception>
+    /// <exception cref="LockLostException">The lease is no longer valid, or a newer editor has opened the document. Nothing was stored.</exception>
     Task SaveAsync(int id, string text, string savedBy, ILockLease lease);
 
-    /// <summary>Refuses the saves of those from whom the document was taken.</summary>
+    /// <summary>Rejects further saves by the editors whose lock was force-released.</summary>
     Task EvictAsync(ForcedRelease forced);
 }

@@ -2,7 +2,7 @@ using RedisLocking;
 
 namespace DocumentEditor.Documents;
 
-/// <summary>Documents in the memory of one process, to try the sample without a database.</summary>
+/// <summary>Stores documents in memory, so that the sample can run without a database.</summary>
 public sealed class MemoryDocumentStore : IDocumentStore
 {
     private readonly Lock _gate = new();

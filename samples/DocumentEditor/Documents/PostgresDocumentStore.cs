@@ -3,7 +3,7 @@ using RedisLocking;
 
 namespace DocumentEditor.Documents;
 
-/// <summary>Documents as a table. What is done under a lease begins with its guard, in one transaction.</summary>
+/// <summary>Stores documents in PostgreSQL. Each operation under a lease checks the fencing token first, in the same transaction.</summary>
 public sealed class PostgresDocumentStore(NpgsqlDataSource database, SqlFence fence) : IDocumentStore
 {
     private const string Columns = "SELECT id, title, text, saved_by FROM documents";

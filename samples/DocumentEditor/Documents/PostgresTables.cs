@@ -3,7 +3,7 @@ using RedisLocking;
 
 namespace DocumentEditor.Documents;
 
-/// <summary>Creates the tables and the example documents that are missing, before the first request; several servers may do so at once.</summary>
+/// <summary>Creates missing tables and example documents at startup. Multiple instances can do so concurrently.</summary>
 public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence) : IHostedService
 {
     private const string Tables =

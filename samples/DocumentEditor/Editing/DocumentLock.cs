@@ -2,12 +2,12 @@ using RedisLocking;
 
 namespace DocumentEditor.Editing;
 
-/// <summary>The lock of a document.</summary>
+/// <summary>Provides helpers for the lock that protects a document.</summary>
 public static class DocumentLock
 {
     public static LockName Name(int id) => LockName.Format($"document:{id}");
 
-    /// <summary>The edit that the handle is of; null unless it is of this document, by this user.</summary>
+    /// <summary>Returns the lease for a handle, or null if the handle doesn't belong to this document and user.</summary>
     public static IDetachedLease? FindEdit(this ILockProvider locks, LeaseHandle? handle, int id, string? user)
     {
         ArgumentNullException.ThrowIfNull(locks);
@@ -21,7 +21,7 @@ public static class DocumentLock
         }
         catch (ArgumentException)
         {
-            return null; // Cut off, altered or made up.
+            return null; // The handle is malformed.
         }
     }
 }

@@ -6,7 +6,7 @@ using RedisLocking;
 
 namespace DocumentEditor.Editing;
 
-/// <summary>An edit is a detached lease of the document's lock. Whatever server a request reaches, it finds the lease by its handle.</summary>
+/// <summary>Maps the editing endpoints. An edit is a detached lease on the document's lock, so any instance can find it by its handle.</summary>
 public static class EditingEndpoints
 {
     public static void MapEditing(this IEndpointRouteBuilder endpoints)
@@ -50,7 +50,8 @@ public static class EditingEndpoints
         if (!Document.IsText(request.Text))
             return Problems.InvalidText();
 
-        // LockLostException: it has ended. From here on, whoever hangs up stops nothing: half a save helps nobody.
+        // HoldAsync throws LockLostException if the lease is no longer valid. The request's cancellation token isn't passed, so a client that
+        // disconnects doesn't interrupt the save.
         await using var lease = await edit.HoldAsync();
         try
         {
@@ -58,7 +59,7 @@ public static class EditingEndpoints
         }
         catch (Exception failure) when (failure is not LockLostException)
         {
-            await LeaveToItsHandleAsync(lease); // The database is away: the document stays with its editor, who tries again.
+            await LeaveToItsHandleAsync(lease); // The save failed. Keep the lock so that the editor can retry.
             throw;
         }
 
@@ -75,7 +76,7 @@ public static class EditingEndpoints
         }
         catch (LockException)
         {
-            // What came of the save is what the answer says. That the edit has ended, the next heartbeat finds out.
+            // The response reports the result of the save. If the lease was lost, the next heartbeat detects it.
         }
     }
 
@@ -84,7 +85,7 @@ public static class EditingEndpoints
         if (locks.FindEdit(request.Handle, id, user.Identity?.Name) is not { } edit)
             return Problems.NotYourEdit();
 
-        await edit.ReleaseAsync(ct); // Whether it had ended before makes no difference to who gives it up.
+        await edit.ReleaseAsync(ct); // The response is the same if the lease has already expired.
         return Results.NoContent();
     }
 

@@ -2,14 +2,14 @@ using RedisLocking;
 
 namespace DocumentEditor.Editing;
 
-/// <summary>The answer to who begins to edit.</summary>
-/// <param name="Handle">What the page shows with everything it does from now on. A secret of this page and the servers.</param>
+/// <summary>The response to a request that starts an edit.</summary>
+/// <param name="Handle">The secret lease handle that the page sends with every later request.</param>
 /// <param name="Text">The text to edit.</param>
-/// <param name="HeartbeatMilliseconds">How often the page says that it is still there.</param>
+/// <param name="HeartbeatMilliseconds">The interval at which the page must send a heartbeat.</param>
 public sealed record EditStarted(LeaseHandle Handle, string Text, int HeartbeatMilliseconds);
 
-/// <summary>The body of a heartbeat and of a cancelled edit.</summary>
+/// <summary>The body of a heartbeat or cancel request.</summary>
 public sealed record EditRequest(LeaseHandle? Handle);
 
-/// <summary>The body of a save. After it the edit goes on, unless it is closed.</summary>
+/// <summary>The body of a save request. The edit continues after the save unless <c>Close</c> is true.</summary>
 public sealed record SaveRequest(LeaseHandle? Handle, string? Text, bool Close);

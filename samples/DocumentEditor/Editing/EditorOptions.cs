@@ -1,16 +1,14 @@
 namespace DocumentEditor.Editing;
 
-/// <summary>The section <c>Editor</c> of the configuration.</summary>
+/// <summary>Represents the <c>Editor</c> configuration section.</summary>
 public sealed class EditorOptions
 {
-    /// <summary>How long a document stays taken by a page that is not heard of. A page that lives says so every third of it.</summary>
-    /// <value>
-    /// 1 second to an hour. Default: 2 minutes. Browsers slow the timers of tabs in the background to one a minute, so users
-    /// should have no less.
-    /// </value>
+    /// <summary>Gets or sets how long a document stays locked without a heartbeat. The page sends a heartbeat every third of this time.</summary>
+    /// <value>From 1 second to 1 hour. The default is 2 minutes. Don't use less in production, because browsers throttle the timers of
+    /// background tabs to once per minute.</value>
     public TimeSpan Ttl { get; set; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>The names of those who may take a document from its editor. Belongs to the stand-in for authentication.</summary>
-    /// <value>Default: <c>admin</c>, and whoever is configured besides.</value>
+    /// <summary>Gets the users who can take over a document from its editor. Only the placeholder authentication uses this list.</summary>
+    /// <value>Contains <c>admin</c> and any configured names.</value>
     public IList<string> Administrators { get; } = ["admin"];
 }

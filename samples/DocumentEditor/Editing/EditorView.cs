@@ -2,10 +2,10 @@ using RedisLocking;
 
 namespace DocumentEditor.Editing;
 
-/// <summary>Who edits a document, and for how many seconds: a duration, because the reader's clock is not the server's.</summary>
+/// <summary>Describes the current editor. The edit time is a duration in seconds, because the client's clock can differ from the server's.</summary>
 public sealed record EditorInfo(string? Name, int Seconds);
 
-/// <summary>Asks the locks who edits what. There is no other record of it that could be left behind.</summary>
+/// <summary>Finds a document's editor by inspecting its lock, so there's no separate record that could become stale.</summary>
 public sealed class EditorView(ILockAdministration administration, TimeProvider time)
 {
     public async Task<EditorInfo?> FindAsync(int id, CancellationToken ct)

@@ -6,7 +6,7 @@ namespace DocumentEditor.SignIn;
 /// <summary>The body of <c>POST /api/user</c>.</summary>
 public sealed record SignInRequest(string? Name);
 
-/// <summary>The answer of <c>GET /api/user</c>; the name is null while nobody is signed in.</summary>
+/// <summary>The response to <c>GET /api/user</c>. The name is null if no user is signed in.</summary>
 public sealed record SignedIn(string? Name, bool IsAdministrator);
 
 public static class SignInEndpoints

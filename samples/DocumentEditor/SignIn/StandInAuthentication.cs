@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace DocumentEditor.SignIn;
 
 /// <summary>
-/// A STAND-IN, not authentication: it believes whatever name the cookie says, and makes whoever is named in
-/// <see cref="EditorOptions.Administrators"/> an administrator. Put your own scheme in its place; nothing else knows of it.
+/// A placeholder that provides NO real authentication. It trusts the name in the cookie, and gives the administrator role to the users in <see
+/// cref="EditorOptions.Administrators"/>. Replace it with your own authentication scheme.
 /// </summary>
 public sealed class StandInAuthentication(
     IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, IOptions<EditorOptions> editor)

@@ -1,6 +1,6 @@
 namespace DocumentEditor.SignIn;
 
-/// <summary>What a name must be to stand with a lease, as its owner (<c>LeaseOptions.Owner</c>).</summary>
+/// <summary>Validates that a user name can be used as the owner of a lease (<c>LeaseOptions.Owner</c>).</summary>
 public static class UserName
 {
     public const int MaxLength = 60;

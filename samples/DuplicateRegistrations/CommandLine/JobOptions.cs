@@ -1,18 +1,18 @@
 namespace DuplicateRegistrations.CommandLine;
 
-/// <summary>What the job is asked to do.</summary>
+/// <summary>Represents the command-line options.</summary>
 internal sealed record JobOptions
 {
-    /// <summary>How many API servers there are.</summary>
+    /// <summary>Gets the number of API servers.</summary>
     public int Servers { get; init; } = 2;
 
-    /// <summary>How many different users register.</summary>
+    /// <summary>Gets the number of distinct users to register.</summary>
     public int Users { get; init; } = 20;
 
-    /// <summary>How many identical requests each user sends at once.</summary>
+    /// <summary>Gets the number of identical requests that each user sends concurrently.</summary>
     public int Requests { get; init; } = 50;
 
-    /// <summary>The Redis to use, <c>HOST:PORT</c>; null: a private one.</summary>
+    /// <summary>Gets the Redis endpoint as <c>HOST:PORT</c>, or null to start a private server.</summary>
     public string? Redis { get; init; }
 
     public bool Json { get; init; }
@@ -20,5 +20,5 @@ internal sealed record JobOptions
     public bool Help { get; init; }
 }
 
-/// <summary>The command line is wrong; the message says what and how.</summary>
+/// <summary>The exception that is thrown when the command line is invalid.</summary>
 internal sealed class UsageException(string message) : Exception(message);

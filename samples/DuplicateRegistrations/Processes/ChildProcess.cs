@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>A process that does not outlive this one, however this one ends.</summary>
+/// <summary>Represents a child process that is stopped when this process exits, even after a crash.</summary>
 internal sealed class ChildProcess : IAsyncDisposable
 {
     /// <summary>
-    /// The child runs under a shell that stops it, by its id, when the shell's input ends: this process closes that input,
-    /// or has died and the system did. A child must not be left to signals, which a kill -9 of the parent never sends.
+    /// A shell script that runs the child and stops it when the shell's standard input closes. That happens when this process closes the stream
+    /// or exits. Signal handlers aren't enough, because they don't run after <c>kill -9</c>.
     /// </summary>
     private const string Leash = """
         trap '' INT HUP
@@ -34,7 +34,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         _process.ErrorDataReceived += (_, line) => Keep(line.Data, onLine);
     }
 
-    /// <summary>Starts the program; <paramref name="onLine"/> sees every line that it writes.</summary>
+    /// <summary>Starts the program and calls <paramref name="onLine"/> for each line of its output.</summary>
     public static ChildProcess Start(string program, IReadOnlyList<string> arguments, string folder, Action<string> onLine)
     {
         IEnumerable<string> command = OperatingSystem.IsWindows()
@@ -55,8 +55,8 @@ internal sealed class ChildProcess : IAsyncDisposable
         return child;
     }
 
-    /// <summary>Waits for <paramref name="ready"/>, which a line of the child's output completes.</summary>
-    /// <exception cref="ChildFailedException">The child ended before, or took longer than <paramref name="atMost"/>.</exception>
+    /// <summary>Waits for <paramref name="ready"/>, which the caller completes when the child prints its startup message.</summary>
+    /// <exception cref="ChildFailedException">The child exited, or wasn't ready within <paramref name="atMost"/>.</exception>
     public async Task<T> WhenReadyAsync<T>(Task<T> ready, TimeSpan atMost, CancellationToken cancellationToken)
     {
         using var stopWaiting = new CancellationTokenSource();
@@ -122,5 +122,5 @@ internal sealed class ChildProcess : IAsyncDisposable
     }
 }
 
-/// <summary>A process that the job needs did not come up.</summary>
+/// <summary>The exception that is thrown when a child process fails to start.</summary>
 internal sealed class ChildFailedException(string message) : Exception(message);

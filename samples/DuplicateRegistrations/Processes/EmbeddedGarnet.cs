@@ -5,10 +5,7 @@ using Garnet;
 
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>
-/// Microsoft's Garnet inside this process, for machines without a redis-server. It speaks Redis' protocol on a loopback port and keeps nothing
-/// on disk.
-/// </summary>
+/// <summary>Runs Microsoft Garnet in this process, for machines without redis-server. It listens on a loopback port and persists nothing.</summary>
 internal sealed class EmbeddedGarnet : IAsyncDisposable
 {
     private readonly GarnetServer _server;
@@ -23,7 +20,7 @@ internal sealed class EmbeddedGarnet : IAsyncDisposable
         var server = new GarnetServer(
         [
             "--bind", "127.0.0.1", "--port", port.ToString(CultureInfo.InvariantCulture),
-            "--lua", "--lua-transaction-mode", // Without the second one, scripts are not atomic, and two could hold one lock.
+            "--lua", "--lua-transaction-mode", // Without transaction mode, scripts aren't atomic, and two callers could hold a lock.
             "--memory", "64m", "--page", "1m", "--index", "1m",
             "-q", "--disable-console-logger",
         ]);

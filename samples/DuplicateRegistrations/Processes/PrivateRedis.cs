@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>A redis-server of this run's own, on a loopback port, that keeps nothing on disk.</summary>
+/// <summary>Runs a dedicated redis-server on a loopback port, without persistence.</summary>
 internal sealed class PrivateRedis : IAsyncDisposable
 {
     private const int PortsTried = 3;
@@ -16,7 +16,7 @@ internal sealed class PrivateRedis : IAsyncDisposable
 
     public string Endpoint { get; }
 
-    /// <summary>The program's path; null when it is not installed.</summary>
+    /// <summary>Returns the path of redis-server, or null if it isn't on the PATH.</summary>
     public static string? FindProgram() =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
         .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
@@ -33,7 +33,7 @@ internal sealed class PrivateRedis : IAsyncDisposable
             }
             catch (ChildFailedException) when (attempt < PortsTried)
             {
-                // Somebody else may have taken the port since it was found free.
+                // Another process might have bound the port after it was selected.
                 continue;
             }
         }

@@ -1,9 +1,9 @@
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>The points service and the API servers of one run, each a process.</summary>
+/// <summary>Runs the points service and the API servers of one run, each in a separate process.</summary>
 internal sealed class RegistrationSite : IAsyncDisposable
 {
-    /// <summary>Between a registration's look and its store: what hashing a password takes. It is the same in both runs.</summary>
+    /// <summary>The delay between checking for a user and storing it, which simulates password hashing. Both runs use the same delay.</summary>
     public static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(20);
 
     private readonly List<WebServer> _processes = [];
@@ -16,11 +16,11 @@ internal sealed class RegistrationSite : IAsyncDisposable
 
     public IReadOnlyList<Uri> Apis { get; private set; } = [];
 
-    /// <param name="servers">How many API servers.</param>
-    /// <param name="useLock">Whether they take the lock.</param>
-    /// <param name="redis">Where they keep everything.</param>
-    /// <param name="keySpace">What stands before the keys of this run.</param>
-    /// <param name="cancellationToken">Gives up and stops what was started.</param>
+    /// <param name="servers">The number of API servers.</param>
+    /// <param name="useLock">Whether the servers acquire the lock.</param>
+    /// <param name="redis">The Redis endpoint.</param>
+    /// <param name="keySpace">The key prefix for this run.</param>
+    /// <param name="cancellationToken">Cancels the startup and stops the processes.</param>
     public static async Task<RegistrationSite> StartAsync(
         int servers, bool useLock, string redis, string keySpace, CancellationToken cancellationToken)
     {

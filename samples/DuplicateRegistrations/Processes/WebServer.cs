@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>One of the sample's web servers in a process of its own, on a port that the system chooses.</summary>
+/// <summary>Runs one of the sample's web servers in a separate process, on a dynamically assigned port.</summary>
 internal sealed partial class WebServer : IAsyncDisposable
 {
     private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(60);
@@ -17,7 +17,7 @@ internal sealed partial class WebServer : IAsyncDisposable
     /// <summary>Starts the server and waits until it listens.</summary>
     /// <param name="name">The project's name: its output is copied to <c>servers/{name}</c> by the build.</param>
     /// <param name="settings">Its configuration, as <c>Section:Key</c>.</param>
-    /// <param name="cancellationToken">Gives up; the process is stopped.</param>
+    /// <param name="cancellationToken">Cancels the startup and stops the process.</param>
     public static async Task<WebServer> StartAsync(string name, IReadOnlyDictionary<string, string> settings, CancellationToken cancellationToken)
     {
         var folder = Path.Combine(AppContext.BaseDirectory, "servers", name);
@@ -50,7 +50,7 @@ internal sealed partial class WebServer : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    // The host that runs this program: the one on the PATH, if there is one, may be of another version.
+    // Use the host that runs this program, because the one on the PATH might be missing or have a different version.
     private static string DotnetProgram() => Path.GetFullPath(
         Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet"));
 

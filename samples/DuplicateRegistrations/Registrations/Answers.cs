@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace DuplicateRegistrations.Registrations;
 
-/// <summary>What the servers answered to the registrations of one run.</summary>
+/// <summary>Counts the responses to the registration requests of one run.</summary>
 internal sealed class Answers
 {
     private int _created;
@@ -10,21 +10,21 @@ internal sealed class Answers
     private int _alreadyRegistered;
     private int _unexpected;
 
-    /// <summary>201.</summary>
+    /// <summary>Gets the number of 201 responses.</summary>
     public int Created => _created;
 
-    /// <summary>409: somebody else registers this name at this moment.</summary>
+    /// <summary>Gets the number of 409 responses caused by a concurrent registration of the same name.</summary>
     public int Conflicts => _conflicts;
 
-    /// <summary>409: the name exists.</summary>
+    /// <summary>Gets the number of 409 responses caused by an existing user.</summary>
     public int AlreadyRegistered => _alreadyRegistered;
 
-    /// <summary>Everything else, an answer that never came included.</summary>
+    /// <summary>Gets the number of other responses and failed requests.</summary>
     public int Unexpected => _unexpected;
 
     public int All => Created + Conflicts + AlreadyRegistered + Unexpected;
 
-    /// <summary>What the unexpected answers were, each kind once.</summary>
+    /// <summary>Gets the number of unexpected responses by description.</summary>
     public ConcurrentDictionary<string, int> Surprises { get; } = new(StringComparer.Ordinal);
 
     public void Add(Answer answer)

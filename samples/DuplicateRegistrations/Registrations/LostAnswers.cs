@@ -2,17 +2,17 @@ using DuplicateRegistrations.Processes;
 
 namespace DuplicateRegistrations.Registrations;
 
-/// <summary>Clients that hang up before they have read their answer, and send the registration again with the same idempotency key.</summary>
-/// <param name="Clients">How many clients there were.</param>
-/// <param name="Lost">How many of them got no answer the first time.</param>
-/// <param name="Registered">How many read 201 in the end, with the id of their one row.</param>
+/// <summary>Describes the clients that disconnect before they read the response, and then retry with the same idempotency key.</summary>
+/// <param name="Clients">The number of clients.</param>
+/// <param name="Lost">The number of clients that received no response to the first request.</param>
+/// <param name="Registered">The number of clients that eventually received 201 with the ID of their only row.</param>
 internal sealed record LostAnswers(int Clients, int Lost, int Registered)
 {
     private const int MostClients = 20;
 
-    /// <param name="site">The servers. The second request of a client goes to another one.</param>
+    /// <param name="site">The servers. A client sends its retry to the next server.</param>
     /// <param name="client">Sends the requests.</param>
-    /// <param name="clients">How many clients; 20 at most.</param>
+    /// <param name="clients">The number of clients, which is capped at 20.</param>
     /// <param name="cancellationToken">Stops the run.</param>
     public static async Task<LostAnswers> RunAsync(RegistrationSite site, RegistrationClient client, int clients, CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace DuplicateRegistrations.Registrations;
 
-/// <summary>Speaks to the API servers and the points service as any client would.</summary>
+/// <summary>Sends HTTP requests to the API servers and the points service.</summary>
 internal sealed class RegistrationClient : IDisposable
 {
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
@@ -26,8 +26,8 @@ internal sealed class RegistrationClient : IDisposable
         }
     }
 
-    /// <summary>Sends a registration with an idempotency key, and hangs up after a while.</summary>
-    /// <returns>Whether the answer came in time.</returns>
+    /// <summary>Sends a registration with an idempotency key, and disconnects after a timeout.</summary>
+    /// <returns>Whether the response arrived in time.</returns>
     public async Task<bool> TryRegisterAsync(Uri api, string userName, Guid key, TimeSpan patience, CancellationToken cancellationToken)
     {
         using var hangingUp = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -43,8 +43,8 @@ internal sealed class RegistrationClient : IDisposable
         }
     }
 
-    /// <summary>Sends the registration again until a server has its answer.</summary>
-    /// <returns>The id of the user; null if the answer is not 201.</returns>
+    /// <summary>Retries the registration while it's in progress or the server is unavailable.</summary>
+    /// <returns>The user's ID, or null if the final response isn't 201.</returns>
     public async Task<Guid?> RegisterAgainAsync(Uri api, string userName, Guid key, CancellationToken cancellationToken)
     {
         while (true)
@@ -62,17 +62,17 @@ internal sealed class RegistrationClient : IDisposable
         }
     }
 
-    /// <summary>Lets the server take and release a lock, which opens its connection for locks.</summary>
+    /// <summary>Calls the health check, which makes the server open its connection for locks.</summary>
     public Task CheckHealthAsync(Uri api, CancellationToken cancellationToken) => _http.GetStringAsync(new Uri(api, "health"), cancellationToken);
 
-    /// <summary>The rows that are stored for the name.</summary>
+    /// <summary>Returns the rows that are stored for a user name.</summary>
     public async Task<IReadOnlyList<UserRow>> RowsAsync(Uri api, string userName, CancellationToken cancellationToken) =>
         await _http.GetFromJsonAsync<UserRow[]>(new Uri(api, $"users?userName={Uri.EscapeDataString(userName)}"), cancellationToken) ?? [];
 
     public async Task<int> PointsAsync(Uri api, Guid userId, CancellationToken cancellationToken) =>
         (await _http.GetFromJsonAsync<Balance>(new Uri(api, $"points/{userId}"), cancellationToken))!.Points;
 
-    /// <summary>All points that the points service has granted.</summary>
+    /// <summary>Returns the total number of points that the points service has granted.</summary>
     public async Task<long> TotalPointsAsync(Uri pointsService, CancellationToken cancellationToken) =>
         (await _http.GetFromJsonAsync<Total>(new Uri(pointsService, "points"), cancellationToken))!.Points;
 
@@ -102,5 +102,5 @@ internal sealed class RegistrationClient : IDisposable
     private sealed record Total(long Points);
 }
 
-/// <summary>One stored user.</summary>
+/// <summary>Represents a stored user.</summary>
 internal sealed record UserRow(Guid Id, string UserName);

@@ -4,7 +4,7 @@ using DuplicateRegistrations.Processes;
 
 namespace DuplicateRegistrations.Registrations;
 
-/// <summary>One run: starts the servers, fires the bursts at them, and then looks at what is stored.</summary>
+/// <summary>Starts the servers, sends bursts of requests to them, and then checks the stored data.</summary>
 internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, bool useLock, Action<int> usersDone)
 {
     private const int WelcomePoints = 100;
@@ -31,8 +31,8 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         return useLock ? result with { LostAnswers = await LostAnswers.RunAsync(site, client, options.Users, cancellationToken) } : result;
     }
 
-    // The first request of a server is its slowest by far; a burst should meet servers that are all awake. On a busy machine the first ones may
-    // be answered 503, because what they need took too long.
+    // A server's first request is by far its slowest, so warm up every server before the first burst. On a busy machine, the first requests
+    // can time out and return 503.
     private static async Task WarmUpAsync(RegistrationSite site, RegistrationClient client, CancellationToken cancellationToken)
     {
         foreach (var api in site.Apis)

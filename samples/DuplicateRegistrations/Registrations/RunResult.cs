@@ -1,25 +1,25 @@
 namespace DuplicateRegistrations.Registrations;
 
-/// <summary>What one run ended with.</summary>
-/// <param name="Users">How many different users registered.</param>
-/// <param name="Answers">What they were answered.</param>
-/// <param name="UsersStored">How many rows there are.</param>
-/// <param name="PointsGranted">What the points service granted in all.</param>
-/// <param name="LocksLeft">How many locks are still held though nobody registers any more.</param>
-/// <param name="OnceEach">Every user has one row and the welcome points once.</param>
+/// <summary>Represents the result of one run.</summary>
+/// <param name="Users">The number of distinct users.</param>
+/// <param name="Answers">The responses that they received.</param>
+/// <param name="UsersStored">The number of stored rows.</param>
+/// <param name="PointsGranted">The total number of points that the points service granted.</param>
+/// <param name="LocksLeft">The number of locks that are still held after all requests have completed.</param>
+/// <param name="OnceEach">Whether every user has exactly one row and received the welcome points once.</param>
 internal sealed record RunResult(int Users, Answers Answers, int UsersStored, long PointsGranted, int LocksLeft, bool OnceEach)
 {
-    /// <summary>The clients that hung up and sent their request again; null without the lock.</summary>
+    /// <summary>Gets the result for the clients that disconnected and retried, or null for the run without the lock.</summary>
     public LostAnswers? LostAnswers { get; init; }
 
-    /// <summary>What the lock is for: each user once, and everybody else was told so. A client that lost its answer got it in the end.</summary>
+    /// <summary>Gets whether each user was registered once, all duplicates were rejected, no lock remains, and every retry succeeded.</summary>
     public bool IsAsItShouldBe =>
         OnceEach && Answers.Created == Users && Answers.Unexpected == 0 && LocksLeft == 0 && (LostAnswers is null || LostAnswers.Registered == LostAnswers.Clients);
 }
 
-/// <summary>Both runs.</summary>
-/// <param name="Provider">Where the locks were: <c>Redis</c> or <c>Garnet</c>.</param>
-/// <param name="Servers">How many API servers there were.</param>
-/// <param name="WithoutLock">First, without the lock.</param>
-/// <param name="WithLock">Then, with it.</param>
+/// <summary>Represents the results of both runs.</summary>
+/// <param name="Provider">The server that stored the locks: <c>Redis</c> or <c>Garnet</c>.</param>
+/// <param name="Servers">The number of API servers.</param>
+/// <param name="WithoutLock">The result without the lock.</param>
+/// <param name="WithLock">The result with the lock.</param>
 internal sealed record JobResult(string Provider, int Servers, RunResult WithoutLock, RunResult WithLock);

@@ -2,7 +2,7 @@ using StackExchange.Redis;
 
 namespace DuplicateRegistrations.Registrations;
 
-/// <summary>The Redis of all servers, under keys of this run alone; disposing removes them.</summary>
+/// <summary>Represents the Redis server that all processes share. The job's keys have a unique prefix and are deleted on disposal.</summary>
 internal sealed class SharedRedis : IAsyncDisposable
 {
     private readonly ConnectionMultiplexer _connection;
@@ -12,7 +12,7 @@ internal sealed class SharedRedis : IAsyncDisposable
 
     public string Endpoint { get; }
 
-    /// <exception cref="RedisUnreachableException">No Redis answers there, or it asks for a password.</exception>
+    /// <exception cref="RedisUnreachableException">The server doesn't respond or requires a password.</exception>
     public static async Task<SharedRedis> ConnectAsync(string endpoint)
     {
         try
@@ -27,7 +27,7 @@ internal sealed class SharedRedis : IAsyncDisposable
 
     public string NewKeySpace(string name) => $"{_run}:{name}";
 
-    /// <summary>The locks that are held: every key of theirs but the token counter, which outlives them all.</summary>
+    /// <summary>Counts the held locks, which are all lock keys except the permanent fencing token counter.</summary>
     public int CountLocks(string keySpace)
     {
         var prefix = $"{keySpace}:locks:";
@@ -43,10 +43,10 @@ internal sealed class SharedRedis : IAsyncDisposable
         }
     }
 
-    // SCAN: the server may be somebody's. What the keys begin with holds no character that has a meaning in a pattern.
+    // Keys uses SCAN, which doesn't block a shared server. The prefix contains no pattern characters, so it needs no escaping.
     private IEnumerable<RedisKey> Keys(string beginning) =>
         _connection.GetServer(_connection.GetEndPoints()[0]).Keys(pattern: $"{beginning}*", pageSize: 1_000);
 }
 
-/// <summary>The Redis that the job was told to use is not there.</summary>
+/// <summary>The exception that is thrown when the job can't connect to Redis.</summary>
 internal sealed class RedisUnreachableException(string message) : Exception(message);

@@ -4,7 +4,7 @@ using Spectre.Console;
 
 namespace DuplicateRegistrations.Reports;
 
-/// <summary>The table and the verdict for people.</summary>
+/// <summary>Writes the result table and a summary to the console.</summary>
 internal static class ConsoleReport
 {
     public static void Write(IAnsiConsole console, JobResult result)

@@ -3,7 +3,7 @@ using DuplicateRegistrations.Registrations;
 
 namespace DuplicateRegistrations.Reports;
 
-/// <summary>The one object that <c>--json</c> prints.</summary>
+/// <summary>Formats the result for the <c>--json</c> option.</summary>
 internal static class JsonReport
 {
     private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web) { WriteIndented = true };

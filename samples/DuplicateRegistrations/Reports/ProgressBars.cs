@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace DuplicateRegistrations.Reports;
 
-/// <summary>A bar for each run.</summary>
+/// <summary>Displays a progress bar for each run.</summary>
 internal sealed class ProgressBars : IJobProgress
 {
     private readonly IAnsiConsole _console;
@@ -16,7 +16,7 @@ internal sealed class ProgressBars : IJobProgress
         _withLock = context.AddTask("with the lock", autoStart: false, maxValue: users);
     }
 
-    /// <summary>Runs <paramref name="job"/> and shows the bars meanwhile.</summary>
+    /// <summary>Runs <paramref name="job"/> while displaying the progress bars.</summary>
     public static Task<T> ShowAsync<T>(IAnsiConsole console, int users, Func<IJobProgress, Task<T>> job) =>
         console.Progress()
             .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new ElapsedTimeColumn(), new SpinnerColumn())
@@ -36,7 +36,7 @@ internal sealed class ProgressBars : IJobProgress
     }
 }
 
-/// <summary>Nothing: the output belongs to the JSON object.</summary>
+/// <summary>Ignores progress updates, so that the output contains only the JSON result.</summary>
 internal sealed class NoProgress : IJobProgress
 {
     public void Says(string sentence)

@@ -1,21 +1,21 @@
 namespace Transfers.Accounts;
 
-/// <summary>An account, with what makes transfers across hash slots happen once.</summary>
+/// <summary>Represents an account, including the state that makes transfers across hash slots happen exactly once.</summary>
 public sealed class Account
 {
     public int Balance { get; set; }
 
-    /// <summary>How many transfers have left by <see cref="Bank.SendAsync"/>; the number of the last one.</summary>
+    /// <summary>Gets or sets the number of transfers sent by <see cref="Bank.SendAsync"/>, which is also the latest transfer's number.</summary>
     public long Sent { get; set; }
 
-    /// <summary>The last of them, until it has arrived.</summary>
+    /// <summary>Gets or sets the pending outgoing transfer, or null if there is none.</summary>
     public Transfer? Outgoing { get; set; }
 
-    /// <summary>By sender, the number of the last transfer that has arrived from there.</summary>
+    /// <summary>Gets the number of the latest transfer received from each sender.</summary>
     public Dictionary<string, long> Received { get; init; } = [];
 
     public bool HasReceived(string from, long number) => Received.GetValueOrDefault(from) >= number;
 }
 
-/// <summary>Money that has left one account for another.</summary>
+/// <summary>Represents money that was debited from one account for another.</summary>
 public sealed record Transfer(long Number, string To, int Amount);

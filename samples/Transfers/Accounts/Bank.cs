@@ -2,15 +2,15 @@ using RedisLocking.Optimistic;
 
 namespace Transfers.Accounts;
 
-/// <summary>Moves money between accounts, in two ways.</summary>
+/// <summary>Moves money between accounts, either in one transaction or in multiple steps.</summary>
 public sealed class Bank(IVersionedStore store)
 {
     private static readonly StmOptions Patient = new() { MaxAttempts = 1000 };
 
     public Task OpenAsync(string account, int balance) => store.PutAsync(Key(account), new Account { Balance = balance }, Expected.Absent).AsTask();
 
-    /// <summary>In one transaction: what one does where both accounts are in one hash slot, or on one server.</summary>
-    /// <returns>Whether there was enough.</returns>
+    /// <summary>Moves money in one transaction. Both accounts must be in the same hash slot, or on a standalone server.</summary>
+    /// <returns>Whether the balance was sufficient.</returns>
     public Task<bool> MoveAsync(string from, string to, int amount) => store.RunAsync(
         async tx =>
         {
@@ -26,10 +26,10 @@ public sealed class Bank(IVersionedStore store)
         Patient);
 
     /// <summary>
-    /// In steps of one account each, as it must be done across hash slots. The money leaves its account together with a record of where it goes. Whoever finds the
-    /// record, this process or another one after it was killed, has it arrive, and then takes the record away.
+    /// Moves money in steps that each change one account, which works across hash slots. The debit is stored together with a record of the
+    /// transfer. Any process that finds the record credits the payee and then removes the record, so the transfer survives a crash.
     /// </summary>
-    /// <returns>Whether there was enough.</returns>
+    /// <returns>Whether the balance was sufficient.</returns>
     public async Task<bool> SendAsync(string from, string to, int amount)
     {
         while (true)
@@ -46,7 +46,7 @@ public sealed class Bank(IVersionedStore store)
         }
     }
 
-    /// <summary>Has the account's last transfer arrive, if it has not yet. Any number of processes may do that at once.</summary>
+    /// <summary>Completes the account's pending transfer, if any. Multiple processes can call this method concurrently.</summary>
     public async Task FinishAsync(string from)
     {
         if ((await store.GetAsync<Account>(Key(from)))?.Value.Outgoing is not { } transfer)
@@ -75,7 +75,7 @@ public sealed class Bank(IVersionedStore store)
             Patient);
     }
 
-    /// <summary>All accounts as they were in one moment; on one server, for in a Cluster no moment is common to several slots.</summary>
+    /// <summary>Reads a consistent snapshot of the accounts. In Redis Cluster, a snapshot can't span multiple hash slots.</summary>
     public async Task<Ledger> ReadAsync(IReadOnlyList<string> accounts)
     {
         var entries = await store.GetAllAsync<Account>(accounts.Select(Key));

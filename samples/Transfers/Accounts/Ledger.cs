@@ -1,14 +1,14 @@
 namespace Transfers.Accounts;
 
-/// <summary>All accounts in one moment.</summary>
+/// <summary>Represents a snapshot of all accounts.</summary>
 public sealed class Ledger(IReadOnlyDictionary<string, Account> accounts)
 {
-    /// <summary>What is in the accounts and what is between them: always the same.</summary>
+    /// <summary>Gets the sum of all balances and in-flight transfers, which must never change.</summary>
     public long Total => accounts.Values.Sum(account => (long)account.Balance) + accounts.Sum(payer => OnItsWay(payer.Key, payer.Value));
 
     public long Sent => accounts.Values.Sum(account => account.Sent);
 
-    /// <summary>Of every account, whether its last transfer has arrived where it was sent, and no other number is the last there.</summary>
+    /// <summary>Gets whether no transfer is pending, and the highest transfer number received from each account equals the number that it sent.</summary>
     public bool IsSettled => accounts.All(payer =>
         payer.Value.Outgoing is null
         && accounts.Values.Select(payee => payee.Received.GetValueOrDefault(payer.Key)).Max() == payer.Value.Sent);

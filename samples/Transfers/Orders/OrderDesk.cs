@@ -3,12 +3,12 @@ using RedisLocking.Optimistic;
 
 namespace Transfers.Orders;
 
-/// <summary>An order and its lines under one version: a line is added only to the version that the caller has read.</summary>
+/// <summary>Stores an order and its lines under one version. A line is added only if the order is unchanged since it was read.</summary>
 public sealed class OrderDesk(IVersionedStore store)
 {
     private const string Head = "head";
 
-    /// <summary>Adds a line behind the last one.</summary>
+    /// <summary>Appends a line to the order.</summary>
     public async Task AddLineAsync(string order, string text)
     {
         var group = store.Group("order:" + order);
@@ -23,12 +23,12 @@ public sealed class OrderDesk(IVersionedStore store)
             }
             catch (VersionConflictException)
             {
-                // Somebody else changed the order: look at it again.
+                // Another caller changed the order, so read it again and retry.
             }
         }
     }
 
-    /// <summary>The lines, all of one version.</summary>
+    /// <summary>Reads all lines from the same version of the order.</summary>
     public async Task<IReadOnlyList<string>> ReadAsync(string order)
     {
         var group = store.Group("order:" + order);

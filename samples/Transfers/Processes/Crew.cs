@@ -1,6 +1,6 @@
 namespace Transfers.Processes;
 
-/// <summary>The processes, of which one is killed now and then, and another one takes its place.</summary>
+/// <summary>Runs the worker processes, and periodically kills and replaces a random one.</summary>
 internal sealed class Crew(string redis, string prefix, TimeProvider time) : IDisposable
 {
     private readonly List<WorkerProcess> _workers = [];

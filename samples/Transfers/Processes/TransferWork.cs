@@ -4,7 +4,7 @@ using Transfers.Orders;
 
 namespace Transfers.Processes;
 
-/// <summary>What each process does until its time is over, or it is killed in the middle of it.</summary>
+/// <summary>Performs random transfers until the duration elapses or the process is killed.</summary>
 internal sealed class TransferWork(IVersionedStore store, string name)
 {
     public static IReadOnlyList<string> AccountNames { get; } = [.. Enumerable.Range(0, 100).Select(number => $"{number:00}")];
@@ -27,7 +27,7 @@ internal sealed class TransferWork(IVersionedStore store, string name)
             }
             catch (Exception passing) when (passing is StoreUnavailableException or StmConflictException)
             {
-                // The transfer may be on its way: whoever meets it finishes it.
+                // The transfer might be pending. The next process that finds it completes it.
             }
         }
     }

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Transfers.Processes;
 
-/// <summary>This program once more, as one of the processes that transfer. It ends with its time.</summary>
+/// <summary>Runs another copy of this program as a worker, which exits after the specified duration.</summary>
 internal sealed class WorkerProcess : IDisposable
 {
     public const string Verb = "worker";
@@ -19,7 +19,7 @@ internal sealed class WorkerProcess : IDisposable
         return new WorkerProcess(Process.Start(new ProcessStartInfo(command[0], arguments))!);
     }
 
-    /// <summary>Ends it as a crash would (SIGKILL).</summary>
+    /// <summary>Kills the process with SIGKILL to simulate a crash.</summary>
     public void Kill() => _process.Kill();
 
     public Task UntilEndedAsync() => _process.WaitForExitAsync();

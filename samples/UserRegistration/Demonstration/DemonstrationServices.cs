@@ -5,7 +5,7 @@ namespace UserRegistration.Demonstration;
 
 public static class DemonstrationServices
 {
-    /// <summary>What shows how a registration goes wrong, where the section <c>Registration</c> asks for it. Comes after the user store.</summary>
+    /// <summary>Adds the demonstration services that the <c>Registration</c> section enables. Call this method after adding the user store.</summary>
     public static void AddDemonstration(this IHostApplicationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -3,8 +3,8 @@ using RedisLocking;
 namespace UserRegistration.Demonstration;
 
 /// <summary>
-/// Grants every lock to everybody (<c>Registration:UseLock=false</c>), so that the very same handler shows what happens
-/// without one. For the demonstration only.
+/// A lock provider that lets every caller proceed (<c>Registration:UseLock=false</c>), to show how the same handler behaves without a lock. For
+/// demonstration only.
 /// </summary>
 public sealed class NoLocks : ILockProvider
 {
@@ -39,7 +39,7 @@ public sealed class NoLocks : ILockProvider
 
         public void ThrowIfLost()
         {
-            // Nothing is held, so nothing is lost.
+            // No lock is held, so the lease can't be lost.
         }
 
         public ValueTask<bool> ReleaseAsync() => new(true);

@@ -1,17 +1,20 @@
 namespace UserRegistration.Demonstration;
 
-/// <summary>The section <c>Registration</c> of the configuration. All settings exist for demonstrations of what goes wrong without.</summary>
+/// <summary>Represents the <c>Registration</c> configuration section. Its settings exist only to demonstrate race conditions.</summary>
 public sealed class RegistrationOptions
 {
-    /// <summary>Whether the lock is taken at all.</summary>
-    /// <value>Default: true. false shows what happens without it.</value>
+    /// <summary>Gets or sets whether registrations acquire the lock.</summary>
+    /// <value>The default is true.</value>
     public bool UseLock { get; set; } = true;
 
-    /// <summary>Whether the store, PostgreSQL or Redis, refuses what a server writes that lost its lock without noticing. Only with <see cref="UseLock"/>.</summary>
+    /// <summary>
+    /// Gets or sets whether the PostgreSQL or Redis store rejects writes from an instance that has lost its lock without detecting it. Requires
+    /// <see cref="UseLock"/>.
+    /// </summary>
     /// <value>Default: true.</value>
     public bool UseFence { get; set; } = true;
 
-    /// <summary>How long a registration takes between its look and its store, as real ones do that also hash a password.</summary>
+    /// <summary>Gets or sets the delay between checking for a user and storing it, which simulates password hashing.</summary>
     /// <value>0 to a minute. Default: 0.</value>
     public TimeSpan ThinkTime { get; set; }
 }

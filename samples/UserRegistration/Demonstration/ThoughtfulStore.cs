@@ -5,7 +5,7 @@ using UserRegistration.Users;
 
 namespace UserRegistration.Demonstration;
 
-/// <summary>Takes <see cref="RegistrationOptions.ThinkTime"/> before it stores a user, so that the race is seen each time.</summary>
+/// <summary>Waits for <see cref="RegistrationOptions.ThinkTime"/> before storing a user, to make the race condition reproducible.</summary>
 public sealed class ThoughtfulStore(IUserStore store, TimeProvider time, IOptions<RegistrationOptions> options) : IUserStore
 {
     public Task<IReadOnlyList<User>> FindAsync(UserName name) => store.FindAsync(name);

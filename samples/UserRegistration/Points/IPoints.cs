@@ -1,6 +1,6 @@
 namespace UserRegistration.Points;
 
-/// <summary>The welcome points. A grant may be sent twice: the user has them once.</summary>
+/// <summary>Grants and reads welcome points. Grants are idempotent.</summary>
 public interface IPoints
 {
     Task GrantAsync(PointsGrant grant);

@@ -2,7 +2,7 @@ using Samples.Storage;
 
 namespace UserRegistration.Points;
 
-/// <summary>The API keeps the points itself.</summary>
+/// <summary>Stores points in this API's ledger instead of calling the points service.</summary>
 public sealed class OwnPoints(IPointsLedger ledger) : IPoints
 {
     public Task GrantAsync(PointsGrant grant)

@@ -3,8 +3,8 @@ using UserRegistration.Users;
 namespace UserRegistration.Points;
 
 /// <summary>
-/// Sends a grant that is written down. When the points service does not answer, the grant stays where it is and is sent
-/// later: the user is registered all the same, and nothing has to be undone.
+/// Sends grants from the outbox. If the points service is unavailable, the grant stays in the outbox and is sent later, so the registration
+/// still succeeds.
 /// </summary>
 public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<PointsDelivery> logger)
 {
@@ -14,7 +14,7 @@ public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<Poi
         try
         {
             await points.GrantAsync(grant);
-            await users.MarkSentAsync(grant); // If this fails the grant is sent twice, which is the same as once.
+            await users.MarkSentAsync(grant); // If this fails, the grant is sent again, which is safe because it's idempotent.
         }
         catch (Exception failure) when (Outage.Is(failure))
         {
@@ -34,7 +34,7 @@ public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<Poi
         }
         catch (Exception failure) when (Outage.Is(failure))
         {
-            logger.LogWarning("It is not known which points are still to be sent: {Failure}", failure.Message);
+            logger.LogWarning("Failed to read the unsent grants: {Failure}", failure.Message);
         }
     }
 }

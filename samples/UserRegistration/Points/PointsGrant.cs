@@ -1,4 +1,4 @@
 namespace UserRegistration.Points;
 
-/// <summary>Points that a user is to have, written down with the user and sent afterwards.</summary>
+/// <summary>Represents points for a user. The grant is stored together with the user and sent afterward.</summary>
 public sealed record PointsGrant(Guid UserId, int Points);

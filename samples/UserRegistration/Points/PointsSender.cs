@@ -1,6 +1,6 @@
 namespace UserRegistration.Points;
 
-/// <summary>Sends what a registration could not, every second. Two servers may send the same grant; the user has the points once.</summary>
+/// <summary>Retries unsent grants every second. Multiple instances can send the same grant, because grants are idempotent.</summary>
 public sealed class PointsSender(IServiceScopeFactory scopes, TimeProvider time) : BackgroundService
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);

@@ -1,6 +1,6 @@
 namespace UserRegistration.Points;
 
-/// <summary>The points are kept by the points service at <c>Points:BaseUrl</c>.</summary>
+/// <summary>Calls the points service at <c>Points:BaseUrl</c>.</summary>
 public sealed class PointsServiceClient(HttpClient http) : IPoints
 {
     public async Task GrantAsync(PointsGrant grant)

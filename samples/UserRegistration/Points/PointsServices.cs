@@ -4,7 +4,7 @@ namespace UserRegistration.Points;
 
 public static class PointsServices
 {
-    /// <summary>Points are kept by the points service when <c>Points:BaseUrl</c> is set, by this API otherwise.</summary>
+    /// <summary>Uses the points service if <c>Points:BaseUrl</c> is set, and otherwise stores points in this API.</summary>
     public static void AddPoints(this IHostApplicationBuilder builder, bool onRedis)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -3,22 +3,17 @@ using UserRegistration.Points;
 
 namespace UserRegistration.Users;
 
-/// <summary>
-/// Where users are kept, and beside them the grants of points that are still to be sent. It deliberately has no unique
-/// constraint: a name has as many rows as were added.
-/// </summary>
+/// <summary>Stores users and their unsent grants. The store deliberately has no unique constraint, so a name can have multiple rows.</summary>
 public interface IUserStore
 {
     Task<IReadOnlyList<User>> FindAsync(UserName name);
 
-    /// <summary>
-    /// Stores the user and the grant, both or neither. PostgreSQL also stores the answer with them, for a client that sends its request again.
-    /// </summary>
-    /// <returns>false: somebody has stored the name since it was looked for, and nothing was stored.</returns>
+    /// <summary>Stores the user and the grant atomically. The PostgreSQL store also saves the response, so that it can be replayed.</summary>
+    /// <returns>false if another request stored the name after it was checked. Nothing is stored in that case.</returns>
     /// <exception cref="LockLostException">The lease is lost. Nothing was stored.</exception>
     Task<bool> AddAsync(UserName name, User user, PointsGrant grant, RegistrationResponse registered, ILockLease lease);
 
-    /// <summary>Grants that nobody has marked as sent.</summary>
+    /// <summary>Returns the grants that haven't been marked as sent.</summary>
     Task<IReadOnlyList<PointsGrant>> UnsentAsync();
 
     Task MarkSentAsync(PointsGrant grant);

@@ -3,10 +3,10 @@ using RedisLocking;
 
 namespace UserRegistration.Users;
 
-/// <summary>Creates the tables that are missing before the first request; several servers may do so at once.</summary>
+/// <summary>Creates missing tables at startup. Multiple instances can do so concurrently.</summary>
 public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence, SqlAnswerStore answers) : IHostedService
 {
-    // No unique constraint on the name, on purpose: what keeps a name from being stored twice here is the lock and its fence.
+    // The name deliberately has no unique constraint. Only the lock and its fencing token prevent duplicates.
     private const string Tables =
         """
         SELECT pg_advisory_xact_lock(4711);

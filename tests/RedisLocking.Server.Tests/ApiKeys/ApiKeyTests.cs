@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.ApiKeys;
 
-/// <summary>Who may do what.</summary>
+/// <summary>Tests authentication and authorization with API keys.</summary>
 [Tier.Unit]
 public sealed class ApiKeyTests
 {
@@ -134,7 +134,7 @@ public sealed class ApiKeyTests
             (await before.PostAsync("/v1/locks/c")).Status.ShouldBe(HttpStatusCode.Unauthorized);
 
             await File.WriteAllTextAsync(file, """{"ApiKeys":[{"Name":"two","Hash":"none","Scopes":["lock"]}]}""");
-            await Task.Delay(TimeSpan.FromSeconds(6)); // It is looked at every 5 s.
+            await Task.Delay(TimeSpan.FromSeconds(6)); // The service polls the file every 5 seconds.
             (await after.PostAsync("/v1/locks/d")).Status.ShouldBe(HttpStatusCode.Created);
         }
         finally

@@ -4,7 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.ApiKeys;
 
-/// <summary>Who may lead, and see who leads.</summary>
+/// <summary>Tests authorization for elections.</summary>
 [Tier.Unit]
 public sealed class ElectionAccessTests
 {

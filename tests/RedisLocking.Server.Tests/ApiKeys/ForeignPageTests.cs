@@ -4,7 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.ApiKeys;
 
-/// <summary>A web page that is open in the browser of somebody who reaches a service without API keys.</summary>
+/// <summary>Tests cross-origin browser requests to a service.</summary>
 [Tier.Unit]
 public sealed class ForeignPageTests
 {

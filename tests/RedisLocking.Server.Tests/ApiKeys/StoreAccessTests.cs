@@ -4,7 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.ApiKeys;
 
-/// <summary>Who may read and change which values.</summary>
+/// <summary>Tests authorization for values and sequences.</summary>
 [Tier.Unit]
 public sealed class StoreAccessTests
 {
@@ -53,7 +53,7 @@ public sealed class StoreAccessTests
         (await ExecuteAsync(orders, new { op = "group", key = "order:1" })).Status.ShouldBe(HttpStatusCode.OK);
         (await orders.PostAsync("/v1/sequences/order:1")).Status.ShouldBe(HttpStatusCode.OK);
 
-        // The last one would change another's group.
+        // The last key starts with the allowed prefix, but belongs to a group outside it.
         foreach (var key in new[] { "invoice:1", "{invoice:1}:line", "order:{invoice:1}" })
         {
             foreach (var answer in new[]

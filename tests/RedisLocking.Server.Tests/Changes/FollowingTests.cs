@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Changes;
 
-/// <summary>The changes of values, as events and as pages.</summary>
+/// <summary>Tests the change feed, both as an event stream and as pages.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class FollowingTests(RedisServerFixture redis)
 {
@@ -50,7 +50,7 @@ public sealed class FollowingTests(RedisServerFixture redis)
         await using (var before = await service.Http.FollowAsync())
         {
             var reading = before.NextAsync();
-            await Eventually.BecomesTrueAsync(() => before.LastId.Length > 0, "the stream has told where it begins");
+            await Eventually.BecomesTrueAsync(() => before.LastId.Length > 0, "the stream has sent its start position");
             lastId = before.LastId;
             _ = reading.ContinueWith(ended => ended.Exception, TaskScheduler.Default);
         }
@@ -124,7 +124,7 @@ public sealed class FollowingTests(RedisServerFixture redis)
         (await service.Http.GetAsync($"/v1/changes?after={page["position"]}"))["position"].ShouldBe(page["position"]);
     }
 
-    // It has one node. RedisCluster in the test support has six.
+    // RedisCluster starts six nodes, but one is enough for this test.
     [Fact]
     [Tier.System]
     public async Task In_a_Cluster_without_a_partition_the_answer_says_what_is_missing()

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Changes;
 
-/// <summary>Event streams share the reader of the store, and behave like its watches.</summary>
+/// <summary>Tests that event streams share one store reader and behave like individual watches.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class SharedWatchTests
 {
@@ -32,7 +32,7 @@ public sealed class SharedWatchTests
                 (await NextAsync(events)).ShouldBe($"{change}");
         }
 
-        // Each read of changes is one such call. Without sharing, there would be more than 200.
+        // Each read of changes is one XRANGE call. Without sharing, there would be more than 200.
         var calls = (await redis.CliAsync("INFO", "commandstats")).Text!.Split("cmdstat_xrange:calls=")[1].Split(',')[0];
         int.Parse(calls, CultureInfo.InvariantCulture).ShouldBeLessThan(streams * changes / 2);
         foreach (var events in listeners)
@@ -50,7 +50,7 @@ public sealed class SharedWatchTests
         await using var events = await service.Http.FollowAsync("?key=a");
         await using var quick = await service.Http.FollowAsync("?key=a");
 
-        // More than the streams share, and more than fits into the buffers of the connection.
+        // The changes exceed both the shared buffer and the connection's buffers.
         var value = new string('a', 800_000);
         for (var change = 0; change < changes; change++)
         {
@@ -64,7 +64,7 @@ public sealed class SharedWatchTests
         (await NextAsync(events)).ShouldBe("end");
     }
 
-    // As after a failover that lost the second change, to a server whose clock is behind.
+    // Simulates a failover that loses the second change and promotes a server whose clock is behind.
     [Fact]
     public async Task A_stream_that_has_sent_a_lost_change_says_so_and_ends()
     {

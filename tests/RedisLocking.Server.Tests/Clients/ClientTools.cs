@@ -4,18 +4,18 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Clients;
 
-/// <summary>What makes and compiles clients: installed by Tools/install.sh on the first use, and kept for later runs.</summary>
+/// <summary>Provides the tools that generate and compile clients. Tools/install.sh installs them on first use and caches them.</summary>
 public sealed class ClientTools
 {
     private readonly Lazy<Task<string>> _folder = new(InstallAsync);
 
-    /// <summary>The TypeScript compiler and openapi-typescript, which node runs, with the packages that programs may import.</summary>
+    /// <summary>Returns the node_modules folder with the TypeScript compiler, openapi-typescript and the packages that clients import.</summary>
     internal async Task<string> ModulesAsync() => Path.Combine(await _folder.Value, "node_modules");
 
     internal async Task<string> KiotaAsync() => Path.Combine(await _folder.Value, "kiota", "kiota");
 
-    /// <summary>Compiles a program in TypeScript, with every check, so that node can run it.</summary>
-    /// <returns>The program in JavaScript.</returns>
+    /// <summary>Compiles a TypeScript program with strict checks.</summary>
+    /// <returns>The name of the JavaScript file.</returns>
     internal async Task<string> CompileTypeScriptAsync(WorkFolder folder, string code)
     {
         var tools = Path.GetDirectoryName(await ModulesAsync())!;

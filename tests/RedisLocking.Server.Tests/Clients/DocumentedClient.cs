@@ -2,11 +2,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Clients;
 
-/// <summary>The programs in docs/clients.md.</summary>
+/// <summary>Reads the example programs from docs/clients.md.</summary>
 internal static class DocumentedClient
 {
     /// <param name="heading">The section.</param>
-    /// <param name="language">What stands behind the backticks.</param>
+    /// <param name="language">The language of the fenced code block.</param>
     public static string Of(string heading, string language)
     {
         var section = RepositoryRoot.Read("docs/clients.md").Split($"\n## {heading}\n")[1].Split("\n## ")[0];

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Clients;
 
-/// <summary>Clients that are generated from the OpenAPI document compile, and take, renew and release a lock.</summary>
+/// <summary>Tests that clients generated from the OpenAPI document compile and can acquire, renew and release a lock.</summary>
 [Tier.System]
 public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture redis)
 {

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RedisLocking.Server.Tests.Clients;
 
-/// <summary>A folder of its own for a program, which is deleted in the end.</summary>
+/// <summary>Represents a temporary working directory that is deleted on disposal.</summary>
 internal sealed class WorkFolder : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -11,19 +11,19 @@ internal sealed class WorkFolder : IDisposable
 
     public void Write(string file, string content) => File.WriteAllText(System.IO.Path.Combine(Path, file), content);
 
-    /// <summary>Runs a program there until it ends.</summary>
+    /// <summary>Runs a program in the directory and waits for it to exit.</summary>
     /// <param name="program">Its name or path.</param>
     /// <param name="arguments">Its arguments.</param>
-    /// <param name="service">What it finds in <c>LOCKS_URL</c>.</param>
+    /// <param name="service">The value of the <c>LOCKS_URL</c> environment variable.</param>
     public async Task<Run> RunAsync(string program, IEnumerable<string> arguments, Uri? service = null)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = Path, RedirectStandardOutput = true, RedirectStandardError = true };
         if (service is not null)
             start.Environment["LOCKS_URL"] = service.ToString().TrimEnd('/');
-        start.Environment["MSBUILDDISABLENODEREUSE"] = "1"; // A build server that stays would keep the output open.
+        start.Environment["MSBUILDDISABLENODEREUSE"] = "1"; // A reused build node would keep the output streams open.
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["KIOTA_CLI_TELEMETRY_OPTOUT"] = "1";
-        start.Environment["KIOTA_OFFLINE_ENABLED"] = "true"; // It would look for updates.
+        start.Environment["KIOTA_OFFLINE_ENABLED"] = "true"; // Disables the update check.
 
         RunningTest.Needs(TestTier.System, "starts a program");
         using var process = Process.Start(start)!;
@@ -44,7 +44,7 @@ internal sealed class WorkFolder : IDisposable
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }
 
-/// <summary>How a program ended, and what it said.</summary>
+/// <summary>Represents the exit code and output of a program.</summary>
 internal sealed record Run(string Command, int ExitCode, string Output, string Errors)
 {
     public void ShouldSucceed(string? what = null) => ExitCode.ShouldBe(0, $"{what}\n{Command}\n{Output}\n{Errors}");

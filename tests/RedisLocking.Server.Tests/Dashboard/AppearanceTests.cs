@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>Phones, and the dark.</summary>
+/// <summary>Tests the dashboard's phone layout, color schemes and reduced motion.</summary>
 [Tier.System]
 public sealed class AppearanceTests(DashboardBrowser browser)
 {

@@ -5,7 +5,7 @@ using RedisLocking.Server.Dashboard;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>WCAG 2.2, AA: 4.5 for text, 3 for what else one has to see.</summary>
+/// <summary>Tests the WCAG 2.2 AA contrast ratios: 4.5 for text, and 3 for other visual elements.</summary>
 [Tier.Unit]
 public sealed partial class ContrastTests
 {

@@ -5,14 +5,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>The browser that all tests of the dashboard share; each visit is a fresh profile in it. It starts when a test needs it.</summary>
+/// <summary>Provides the browser that all dashboard tests share. It starts on first use, and each visit has a new browser context.</summary>
 public sealed class DashboardBrowser : IAsyncDisposable
 {
     private const int PatienceMilliseconds = 60_000;
 
     private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
 
-    /// <summary>Opens the dashboard and does something there; afterwards nothing may have gone wrong in the page unseen.</summary>
+    /// <summary>Opens the dashboard, runs an action, and then asserts that the page reported no errors.</summary>
     internal async Task VisitAsync(DashboardService service, Func<DashboardPage, Task> visit, string address = "", BrowserNewContextOptions? options = null)
     {
         RunningTest.Needs(TestTier.System, "uses a browser");

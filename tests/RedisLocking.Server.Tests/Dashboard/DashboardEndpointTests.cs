@@ -5,7 +5,7 @@ using RedisLocking.Server.Dashboard;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>How the page's files are served.</summary>
+/// <summary>Tests how the dashboard's static files are served.</summary>
 [Tier.Unit]
 public sealed partial class DashboardEndpointTests : IAsyncLifetime
 {

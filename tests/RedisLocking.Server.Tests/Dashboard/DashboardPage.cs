@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>The dashboard in a browser, in words of who reads it.</summary>
+/// <summary>Represents the page object for the dashboard.</summary>
 internal sealed class DashboardPage
 {
     private readonly ConcurrentQueue<string> _complaints = new();
@@ -18,14 +18,14 @@ internal sealed class DashboardPage
 
     public IPage Page { get; }
 
-    /// <summary>Errors that the browser reported; among them is each violation of the content security policy.</summary>
+    /// <summary>Gets the errors that the browser reported, including content security policy violations.</summary>
     public IReadOnlyCollection<string> Complaints => _complaints;
 
     public ILocator Heading => Page.GetByRole(AriaRole.Heading, new() { Level = 1 });
 
     public ILocator Locks => Page.GetByRole(AriaRole.Table, new() { Name = "Held locks" });
 
-    /// <summary>What a lock's page says of it in a sentence.</summary>
+    /// <summary>Gets the status sentence on a lock's page.</summary>
     public ILocator State => Page.Locator(".state");
 
     public ILocator Holders => Page.GetByRole(AriaRole.Table, new() { Name = "Current holders" });
@@ -34,7 +34,7 @@ internal sealed class DashboardPage
 
     public ILocator Search => Page.GetByRole(AriaRole.Searchbox);
 
-    /// <summary>The heading of a column by which the list can be sorted.</summary>
+    /// <summary>Returns the sort button in a column header.</summary>
     public ILocator Column(string name) => Page.GetByRole(AriaRole.Columnheader, new() { Name = name, Exact = true }).GetByRole(AriaRole.Button);
 
     public ILocator Trouble => Page.Locator("#trouble");
@@ -53,12 +53,12 @@ internal sealed class DashboardPage
 
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
-    /// <summary>The lock's line in the list.</summary>
+    /// <summary>Returns a lock's row in the list.</summary>
     public ILocator Row(string name) => Locks.GetByRole(AriaRole.Row).Filter(new() { Has = Link(name) });
 
     public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 
-    /// <summary>The page hears of changes at once from here on.</summary>
+    /// <summary>Waits until the page receives live updates.</summary>
     public Task UntilLiveAsync() => Assertions.Expect(Page.Locator(".live")).ToHaveTextAsync("live");
 
     public async Task SignInAsync(string key)
@@ -67,8 +67,7 @@ internal sealed class DashboardPage
         await Button("Sign in").ClickAsync();
     }
 
-    // The browser reports an answer of 4xx and 5xx, and a network that is gone, as an error of its own. Of the API they are answers that the
-    // page expects; a file of the page has to be there.
+    // The browser logs 4xx and 5xx responses and network failures as console errors. They're expected for API calls, but not for the page's files.
     private void Hear(IConsoleMessage message)
     {
         var isExpected = message.Location.Contains("/v1/", StringComparison.Ordinal) || message.Text.Contains("ERR_INTERNET_DISCONNECTED", StringComparison.Ordinal);

@@ -4,13 +4,13 @@ using Microsoft.Playwright;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>Locks as they may stand in a service of some size, for the pictures.</summary>
+/// <summary>Creates realistic locks for the screenshots.</summary>
 internal sealed class DashboardScene : IAsyncDisposable
 {
     private static readonly double[] Ages = [0.4, 4.2, 61, 4210, 7, 13, 340, 2.5];
     private static readonly double[] PartsLeft = [0.92, 0.7, 0.35, 0.83, 0.18, 0.96];
 
-    /// <summary>How much longer leases last than they seem to, so that none ends before a slow machine has taken the pictures.</summary>
+    /// <summary>The factor by which TTLs exceed the displayed times, so that no lease expires before a slow machine takes the screenshots.</summary>
     private const int Longer = 20;
 
     private readonly List<ILockLease> _leases = [];
@@ -21,7 +21,7 @@ internal sealed class DashboardScene : IAsyncDisposable
     {
     }
 
-    /// <summary>Some locks are taken through the service, others by an application of .NET.</summary>
+    /// <summary>Acquires some locks through the service and others through a .NET lock provider.</summary>
     public static async Task<DashboardScene> PlayAsync(DashboardService service, ILockProvider application)
     {
         var scene = new DashboardScene();
@@ -43,7 +43,7 @@ internal sealed class DashboardScene : IAsyncDisposable
         return scene;
     }
 
-    /// <summary>Shows what has just begun as if it went on for a while, and other names for the machine on which this runs.</summary>
+    /// <summary>Rewrites API responses so that the leases appear older and the machine name is fictitious.</summary>
     public static async Task PretendAsync(IPage page)
     {
         await page.RouteAsync("**/v1/service", async route => await ChangeAsync(route, text => Rename(text, "locks-6d8f9-x2x7q")));
@@ -97,7 +97,7 @@ internal sealed class DashboardScene : IAsyncDisposable
         }
         catch (OperationCanceledException) when (over.IsCancellationRequested)
         {
-            // The pictures are taken.
+            // The scene was disposed.
         }
     }
 }

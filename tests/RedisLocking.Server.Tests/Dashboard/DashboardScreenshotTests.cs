@@ -5,8 +5,8 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>
-/// The pictures in docs/images. They are made anew, of a service over Redis with some locks in it, by
-/// <c>UPDATE_SCREENSHOTS=1 dotnet test tests/RedisLocking.Server.Tests</c>; look at them before they are committed.
+/// Checks the screenshots in docs/images. To regenerate them, run <c>UPDATE_SCREENSHOTS=1 dotnet test tests/RedisLocking.Server.Tests</c>, and
+/// review them before you commit.
 /// </summary>
 [Tier.Unit]
 public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServerFixture redis)
@@ -52,7 +52,7 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
             await page.UntilLiveAsync();
             await Expect(page.Page.GetByRole(AriaRole.Cell).First).ToBeVisibleAsync();
             await page.Page.Mouse.MoveAsync(0, 0);
-            await page.Heading.ClickAsync(); // Nothing is pointed at, and nothing has the focus.
+            await page.Heading.ClickAsync(); // Removes hover and focus styles from the controls.
             await page.Page.ScreenshotAsync(new() { Path = path });
         }, address, new() { ColorScheme = scheme, ViewportSize = size });
     }

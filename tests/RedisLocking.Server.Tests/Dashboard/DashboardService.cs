@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>A lock service whose dashboard is looked at, and somebody who takes locks by HTTP meanwhile.</summary>
+/// <summary>Hosts a lock service for the dashboard tests, with helpers that acquire and release locks over HTTP.</summary>
 internal sealed class DashboardService : IAsyncDisposable
 {
     public const string AdminKey = "the-key-of-the-administrators";
@@ -28,23 +28,23 @@ internal sealed class DashboardService : IAsyncDisposable
 
     public ServiceClient Http { get; }
 
-    /// <summary>The locks, as an application of .NET takes them.</summary>
+    /// <summary>Gets the service's lock provider, to acquire locks as a .NET application does.</summary>
     public ILockProvider Locks => _service.Services.GetRequiredService<ILockProvider>();
 
-    /// <summary>In memory, and open to everybody.</summary>
+    /// <summary>Starts an in-memory service without API keys.</summary>
     public static async Task<DashboardService> StartOpenAsync() => new(await TestService.StartAsync("Service:MaxWait=10m"), key: null);
 
-    /// <summary>In Redis, and open to everybody.</summary>
+    /// <summary>Starts a service on Redis without API keys.</summary>
     public static async Task<DashboardService> StartOpenAsync(RedisServer redis, params string[] settings) => new(await TestService.StartAsync(redis, settings), key: null);
 
-    /// <summary>In memory, with the three keys.</summary>
+    /// <summary>Starts an in-memory service with the three API keys.</summary>
     public static async Task<DashboardService> StartWithKeysAsync() => new(await TestService.StartAsync("Production", Keys), AdminKey);
 
-    /// <summary>In Redis under a prefix, with the three keys.</summary>
+    /// <summary>Starts a service on Redis with a key prefix and the three API keys.</summary>
     public static async Task<DashboardService> StartWithKeysAsync(RedisServer redis, string prefix) =>
         new(await TestService.StartAsync("Production", [$"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={prefix}", .. Keys]), AdminKey);
 
-    /// <summary>Takes a lock; the path of its lease.</summary>
+    /// <summary>Acquires a lock and returns the path of its lease.</summary>
     public async Task<string> TakeAsync(
         string name, string? owner = null, string ttl = "5m", string? wait = null, string? mode = null, int? permits = null, string? minHold = null)
     {
@@ -53,10 +53,10 @@ internal sealed class DashboardService : IAsyncDisposable
         return answer.Lease;
     }
 
-    /// <summary>Asks for a lock that somebody holds, and goes away again.</summary>
+    /// <summary>Tries to acquire a held lock and asserts that the result is a conflict.</summary>
     public async Task AskInVainAsync(string name) => (await Http.PostAsync(Path(name))).Status.ShouldBe(HttpStatusCode.Conflict);
 
-    /// <summary>Gives a lock back.</summary>
+    /// <summary>Releases a lease.</summary>
     public async Task ReleaseAsync(string lease) => (await Http.DeleteAsync(lease)).Status.ShouldBe(HttpStatusCode.NoContent);
 
     public async ValueTask DisposeAsync()

@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>The list of held locks.</summary>
+/// <summary>Tests the dashboard's list of held locks.</summary>
 [Tier.System]
 public sealed class HeldLocksTests(DashboardBrowser browser)
 {
@@ -55,7 +55,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             var first = await left.TextContentAsync();
             await Expect(left).Not.ToHaveTextAsync(first!);
 
-            // A short lease can end before a busy browser has shown it. So the lock is kept held until it is seen.
+            // A short lease can expire before a busy browser shows it, so reacquire the lock until it's visible.
             await Eventually.BecomesTrueAsync(HoldAndLookAsync, "the short lease is shown", Patience.ForWork);
             await Expect(page.Row("short")).ToHaveCountAsync(0);
 
@@ -107,11 +107,11 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         {
             var rows = page.Locks.Locator("tbody tr");
             await Expect(rows).ToHaveCountAsync(100);
-            await Expect(rows.First).ToContainTextAsync("lock:77"); // Over all locks, and not only those that are shown.
+            await Expect(rows.First).ToContainTextAsync("lock:77"); // The sort covers all locks, not only the visible ones.
             await Expect(rows.First.Locator(".waiting")).ToHaveTextAsync("1");
 
             await page.Column("Lock").ClickAsync();
-            await Expect(rows.Nth(10)).ToContainTextAsync("lock:10"); // By the number in it, and not by its digits.
+            await Expect(rows.Nth(10)).ToContainTextAsync("lock:10"); // Numbers in names are sorted numerically.
             await page.Column("Lock").ClickAsync();
             await Expect(rows.First).ToContainTextAsync("lock:129");
             await Expect(page.Page.GetByRole(AriaRole.Columnheader, new() { Name = "Lock" })).ToHaveAttributeAsync("aria-sort", "descending");
@@ -191,7 +191,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         {
             await page.UntilLiveAsync();
             await page.Link("lock:40").FocusAsync();
-            await page.Page.Mouse.WheelAsync(0, 10); // Who has scrolled himself is what a browser keeps in place.
+            await page.Page.Mouse.WheelAsync(0, 10); // The browser anchors the scroll position after the user scrolls.
             var before = await page.Link("lock:40").BoundingBoxAsync();
 
             await service.TakeAsync("lock:0a");

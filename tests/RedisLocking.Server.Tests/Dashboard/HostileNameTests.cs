@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>Names and labels come from anybody.</summary>
+/// <summary>Tests how the dashboard displays untrusted lock names and owner labels.</summary>
 [Tier.System]
 public sealed class HostileNameTests(DashboardBrowser browser)
 {

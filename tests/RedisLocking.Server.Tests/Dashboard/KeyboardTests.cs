@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>Everything without a mouse.</summary>
+/// <summary>Tests the dashboard's keyboard and screen reader support.</summary>
 [Tier.System]
 public sealed class KeyboardTests(DashboardBrowser browser)
 {

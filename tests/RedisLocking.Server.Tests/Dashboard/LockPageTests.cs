@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>The page of one lock, and taking the lock away there.</summary>
+/// <summary>Tests the lock details page, including force-release.</summary>
 [Tier.System]
 public sealed class LockPageTests(DashboardBrowser browser)
 {

@@ -5,14 +5,14 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>A service with 100,000 locks that applications hold. It runs alone, because it would take the processor from the pages of other tests.</summary>
+/// <summary>Tests the dashboard with 100,000 held locks. The tests run alone, because their CPU load would slow other browser tests.</summary>
 [Tier.System]
 [Collection(nameof(Crowds))]
 public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTestBase
 {
     private const string Hold = "for i = 1, 100000 do redis.call('SET', 'many:{order:' .. i .. '}', 'v1/web-1/12/worker-' .. i % 10 .. '/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end";
 
-    // On a busy machine, the service reads so many locks for longer than the minute that a page usually gets.
+    // On a busy machine, reading this many locks takes longer than the default timeout of one minute.
     private const int UntilAllAreRead = 300_000;
 
     private DashboardService _service = null!;
@@ -59,7 +59,7 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
         await Expect(page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr")).ToHaveTextAsync(["order:100,0000"]);
     });
 
-    // One request may wait for less than the reading takes. Its wait ends well before the test's client gives up on it.
+    // Reading the locks can take longer than one wait, so repeat the request. Each wait is shorter than the test client's timeout.
     private async Task KeepWaitingAsync(string name)
     {
         HttpStatusCode status;

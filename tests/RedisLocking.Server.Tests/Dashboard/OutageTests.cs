@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>Old data is never shown as new.</summary>
+/// <summary>Tests that the dashboard marks stale data during an outage.</summary>
 [Tier.System]
 public sealed class OutageTests(DashboardBrowser browser)
 {
@@ -21,7 +21,7 @@ public sealed class OutageTests(DashboardBrowser browser)
             redis.Pause();
             try
             {
-                await page.Search.FillAsync("order"); // Typing reads at once, so that nobody waits for the next round.
+                await page.Search.FillAsync("order"); // Typing triggers a request without waiting for the next poll.
                 await Expect(page.Trouble).ToContainTextAsync("The service cannot read the locks");
                 await Expect(page.Trouble).ToContainTextAsync("The data is out of date");
                 await Expect(page.Page.Locator(".live")).ToHaveTextAsync("not live");

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>A service that wants keys.</summary>
+/// <summary>Tests signing in to the dashboard with an API key.</summary>
 [Tier.System]
 public sealed class SignInTests(DashboardBrowser browser)
 {

@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>The page of who waits for whom.</summary>
+/// <summary>Tests the dashboard page that lists waiting callers.</summary>
 [Tier.System]
 public sealed class WaitsPageTests(DashboardBrowser browser)
 {

@@ -12,7 +12,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Docs;
 
-/// <summary>docs/service.md and docs/service-api.md say what the service does.</summary>
+/// <summary>Tests that docs/service.md and docs/service-api.md match the service.</summary>
 [Tier.Unit]
 public sealed partial class ReferenceTests
 {

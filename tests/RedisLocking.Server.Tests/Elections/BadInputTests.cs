@@ -5,7 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Elections;
 
-/// <summary>What the service does not take for a campaign or a value.</summary>
+/// <summary>Tests the validation of campaign and proclaim requests.</summary>
 [Tier.Unit]
 public sealed class BadInputTests
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Elections;
 
-/// <summary>Leading by way of the service.</summary>
+/// <summary>Tests leader election through the service.</summary>
 [Tier.Redis]
 public sealed class CampaignTests(RedisServerFixture redis)
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Elections;
 
-/// <summary>Who leads, as it is told.</summary>
+/// <summary>Tests the stream of leader changes.</summary>
 [Tier.Redis]
 public sealed class ObservingTests(RedisServerFixture redis)
 {
@@ -28,7 +28,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
         (await NextAsync(observed)).ShouldBeNull();
         var second = await service.Http.PostAsync("/v1/elections/billing", new { value = "second" });
 
-        // A leader of the service leads for a moment in its process, and then by its handle.
+        // The service first acquires the leadership in its process and then detaches it, so an intermediate state can arrive first.
         await ToldAsync(observed, "second", second.Token);
     }
 
@@ -65,7 +65,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
         await using var observed = await service.Http.ObserveAsync("billing");
         (await NextAsync(observed)).ShouldBeNull();
 
-        // Nothing tells an observer that a mutex was taken; the next change of any leader makes it look.
+        // Acquiring a mutex doesn't notify observers. They check again when any election changes.
         var mutex = await service.Http.PostAsync("/v1/locks/billing");
         await service.Http.PostAsync("/v1/elections/other", new { value = "a" });
         (await observed.NextAsync()).ShouldBeNull();
@@ -114,7 +114,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
     {
         while ((await observed.NextAsync()).ShouldNotBeNull() is not ("leader", var data) || data.GetProperty("token").GetInt64() != token || data.GetProperty("value").GetString() != value)
         {
-            // A state that is over, or the same leader under the token that it had in its process.
+            // Skip outdated states, including the same leader with the token that it had before it was detached.
         }
     }
 }

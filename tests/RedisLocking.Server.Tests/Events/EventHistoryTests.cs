@@ -2,7 +2,7 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Tests.Events;
 
-/// <summary>What is remembered of what happened.</summary>
+/// <summary>Tests the limits of the event history.</summary>
 [Tier.Unit]
 public sealed class EventHistoryTests
 {

@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Tests.Events;
 
-/// <summary>What operators hear.</summary>
+/// <summary>Tests the stream of lock events.</summary>
 [Tier.Redis]
 public sealed class EventTests(RedisServerFixture redis)
 {
@@ -49,7 +49,8 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
 
-        // What is held when the service first looks has begun before; when that is, nobody sees from here.
+        // The service reports no acquisition for locks that are held at its first poll. The time of that poll is unknown, so retry until one
+        // is reported.
         for (var (attempt, told) = (0, events.NextAsync(1)); ; attempt++)
         {
             var isGrantTold = false;
@@ -106,7 +107,7 @@ public sealed class EventTests(RedisServerFixture redis)
             TestService.StartAsync(redis.Server, $"Redis:ConnectionString={redis.Server.ConnectionString},defaultDatabase={database}", $"Redis:KeyPrefix={prefix}");
     }
 
-    // A message of the first release: 16 random bytes, and the events.
+    // In the first release, a message consists of 16 random bytes followed by the events.
     [Fact]
     public async Task A_replica_of_the_first_release_is_heard()
     {
@@ -137,7 +138,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service hears others");
     }
 
-    // A grant that is applied after its release is dropped.
+    // The order matters because an acquisition that is applied after its release is dropped.
     [Fact]
     public async Task The_messages_of_a_replica_are_applied_in_their_order()
     {

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Events;
 
-/// <summary>What one replica concludes from messages and polls, in the orders in which they can arrive.</summary>
+/// <summary>Tests how an instance detects lost leases when messages and poll results arrive in different orders.</summary>
 [Tier.Unit]
 public sealed class LostLeaseTests : IAsyncLifetime
 {
@@ -215,7 +215,7 @@ public sealed class LostLeaseTests : IAsyncLifetime
     private LockEvent EventOf(LockEventType type, IDetachedLease lease) =>
         new(type, lease.Name.Value, _time.GetUtcNow(), LockForm.Mutex, lease.LeaseId, Token: lease.FencingToken, ExpiresIn: Ttl.TotalSeconds);
 
-    // A poll proves nothing about a lease that was granted at the same instant.
+    // Advance the time first, because a poll proves nothing about a lease that was acquired at the same instant.
     private async Task PollAsync()
     {
         _time.Advance(TimeSpan.FromMilliseconds(1));

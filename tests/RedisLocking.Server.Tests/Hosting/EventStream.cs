@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Hosting;
 
-/// <summary>Server-sent events as they arrive.</summary>
+/// <summary>Reads server-sent events from a response.</summary>
 internal sealed class EventStream : IAsyncDisposable
 {
     private readonly HttpResponseMessage _response;
@@ -18,19 +18,19 @@ internal sealed class EventStream : IAsyncDisposable
         _events = _parser.EnumerateAsync().GetAsyncEnumerator();
     }
 
-    /// <summary>What a browser would send as <c>Last-Event-ID</c>.</summary>
+    /// <summary>Gets the ID that a browser would send as <c>Last-Event-ID</c>.</summary>
     public string LastId => _parser.LastEventId;
 
     public static async Task<EventStream> OpenAsync(HttpResponseMessage response) => new(response, await response.Content.ReadAsStreamAsync());
 
-    /// <summary>The next event; null: the stream has ended.</summary>
+    /// <summary>Returns the next event, or null if the stream has closed.</summary>
     public async Task<(string Type, JsonElement Data)?> NextAsync()
     {
         var next = _events.MoveNextAsync().AsTask();
         return await next.WithPatience() ? (_events.Current.EventType, JsonSerializer.Deserialize<JsonElement>(_events.Current.Data)) : null;
     }
 
-    /// <summary>The next events' types and locks.</summary>
+    /// <summary>Returns the type and lock name of each of the next events.</summary>
     public async Task<string[]> NextAsync(int count)
     {
         var seen = new string[count];

@@ -5,12 +5,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Hosting;
 
-/// <summary>Speaks to the service as any language would: paths and JSON.</summary>
+/// <summary>Calls the service with plain HTTP and JSON.</summary>
 internal sealed class ServiceClient(Uri address, string? key = null) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 }) { BaseAddress = address, Timeout = Patience.ForWork };
 
-    /// <summary>The same service, with an API key.</summary>
+    /// <summary>Creates a client for the same service that sends an API key.</summary>
     public ServiceClient With(string apiKey) => new(address, apiKey);
 
     public Task<Answer> PostAsync(string path, object? body = null, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Post, path, body, headers);
@@ -39,13 +39,13 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
             response.Headers.Concat(response.Content.Headers).ToDictionary(header => header.Key, header => string.Join(",", header.Value), StringComparer.OrdinalIgnoreCase));
     }
 
-    /// <summary>The stream of events, from now on.</summary>
+    /// <summary>Opens the stream of lock events.</summary>
     public Task<EventStream> ListenAsync(string query = "") => StreamAsync($"/v1/events{query}");
 
-    /// <summary>The stream of who leads, from now on.</summary>
+    /// <summary>Opens the stream of leader changes for an election.</summary>
     public Task<EventStream> ObserveAsync(string election) => StreamAsync($"/v1/elections/{election}");
 
-    /// <summary>The stream of changes of values.</summary>
+    /// <summary>Opens the stream of value changes.</summary>
     /// <param name="query">The query, with its question mark.</param>
     /// <param name="lastId">The id of the last event, as a client that connects again sends it.</param>
     public Task<EventStream> FollowAsync(string query = "", string? lastId = null) => StreamAsync($"/v1/changes{query}", lastId);
@@ -66,16 +66,16 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
     }
 }
 
-/// <summary>What the service answered.</summary>
+/// <summary>Represents a response from the service.</summary>
 internal sealed record Answer(HttpStatusCode Status, JsonElement Json, string Text, IReadOnlyDictionary<string, string> Headers)
 {
     public string this[string property] => Json.GetProperty(property).ToString();
 
     public long Token => Json.GetProperty("token").GetInt64();
 
-    /// <summary>The lease's path, as the answer to a POST gives it.</summary>
+    /// <summary>Gets the path of the lease from the <c>Location</c> header.</summary>
     public string Lease => Headers.GetValueOrDefault("Location") ?? throw new InvalidOperationException($"No lease was granted: {Status} {Text}");
 
-    /// <summary>The end of a problem's type.</summary>
+    /// <summary>Gets the problem type without its URN prefix.</summary>
     public string Problem => this["type"].Replace("urn:redislocking:problem:", "", StringComparison.Ordinal);
 }

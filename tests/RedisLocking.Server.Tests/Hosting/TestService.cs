@@ -4,13 +4,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Hosting;
 
-/// <summary>The service, listening on a free port of this process.</summary>
+/// <summary>Hosts the service in this process on a free port.</summary>
 internal sealed class TestService : IAsyncDisposable
 {
-    /// <summary>For a test that waits until a call to Redis has failed.</summary>
+    /// <summary>A setting for tests that wait for a Redis call to time out.</summary>
     public const string ShortDeadline = "Redis:OperationDeadline=5s";
 
-    /// <summary>Settings with which the first call, which must connect, also succeeds on a busy machine.</summary>
+    /// <summary>Settings that let the first call, which must connect, succeed on a busy machine.</summary>
     public static readonly string[] LongDeadlines = ["Redis:OperationDeadline=20s", "Store:OperationDeadline=20s"];
 
     private readonly WebApplication _app;
@@ -27,10 +27,10 @@ internal sealed class TestService : IAsyncDisposable
 
     public IServiceProvider Services => _app.Services;
 
-    /// <summary>With locks in memory. Each setting is <c>Service:MaxWait=00:00:05</c>.</summary>
+    /// <summary>Starts the service with in-memory locks. Each setting has the form <c>Service:MaxWait=00:00:05</c>.</summary>
     public static Task<TestService> StartAsync(params string[] settings) => StartAsync("Development", settings);
 
-    /// <summary>With locks in Redis, with a prefix of its own and long deadlines unless the settings say otherwise.</summary>
+    /// <summary>Starts the service on Redis, with unique key prefixes and long deadlines unless the settings override them.</summary>
     public static Task<TestService> StartAsync(RedisServer redis, params string[] settings) => StartAsync(
         "Development",
         [
@@ -38,7 +38,7 @@ internal sealed class TestService : IAsyncDisposable
             .. LongDeadlines, .. settings,
         ]);
 
-    /// <summary>Where locks and values are kept, for tests that are the same for both.</summary>
+    /// <summary>Starts the service on Redis if <paramref name="store"/> is <c>redis</c>, and otherwise in memory.</summary>
     public static Task<TestService> StartAsync(string store, RedisServerFixture redis, params string[] settings) =>
         store == "redis" ? StartAsync(redis.Server, settings) : StartAsync(settings);
 
@@ -49,7 +49,7 @@ internal sealed class TestService : IAsyncDisposable
         return new TestService(app);
     }
 
-    /// <summary>Stops it as SIGTERM does.</summary>
+    /// <summary>Stops the service gracefully, as SIGTERM does.</summary>
     public Task StopAsync() => _app.StopAsync();
 
     public async ValueTask DisposeAsync()

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Hosting;
 
-/// <summary>A caller of the library that holds one lock, and waits for another until it is disposed.</summary>
+/// <summary>Holds one lock and waits for another until it's disposed.</summary>
 internal sealed class WaitingCaller : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>One replica loses Redis in the middle of a request. It finishes what it has begun when Redis is back.</summary>
+/// <summary>Tests that an instance that loses Redis during a request completes the cleanup when Redis recovers.</summary>
 [Tier.System]
 public sealed class CleanupTests : DedicatedRedisTestBase
 {
@@ -83,7 +83,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         await _other.Http.DeleteAsync(held.Lease);
         Records.IsAway = false;
 
-        // The record would expire after 32 s.
+        // Without the cleanup, the record would expire after 32 seconds.
         await Eventually.BecomesTrueAsync(
             async () => (await _other.Http.PostAsync("/v1/locks/a", terms, Key)).Status == HttpStatusCode.Created, "it is granted", TimeSpan.FromSeconds(25));
     }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>A request that is sent again, because nobody knows whether it arrived.</summary>
+/// <summary>Tests requests that are retried with an idempotency key.</summary>
 [Tier.Redis]
 public sealed class IdempotencyTests(RedisServerFixture redis)
 {
@@ -88,7 +88,7 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         }
     }
 
-    /// <remarks>The service gives up, Redis goes on and notes the request, and only then may the client send it again.</remarks>
+    /// <remarks>Redis writes the record after the service has timed out, and before the client retries.</remarks>
     [Fact]
     [Tier.System]
     public async Task A_request_that_was_noted_too_late_can_be_sent_again()

@@ -2,17 +2,17 @@ using RedisLocking.Server.Idempotency;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>The records of a replica that loses its store at a chosen step.</summary>
+/// <summary>Wraps the idempotency records to simulate a store outage at a chosen step.</summary>
 internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempotencyRecords
 {
     private int _beginCount;
 
     public int BeginCount => Volatile.Read(ref _beginCount);
 
-    /// <summary>Runs when an outcome is about to be recorded. The argument writes it.</summary>
+    /// <summary>Gets or sets a callback that runs instead of recording an outcome. Its argument performs the write.</summary>
     public Func<Func<Task>, Task>? OnFinish { get; set; }
 
-    /// <summary>Runs before a mark is written.</summary>
+    /// <summary>Gets or sets a callback that runs before a mark is written.</summary>
     public Func<Task>? BeforeMark { get; set; }
 
     public bool IsAway { get; set; }

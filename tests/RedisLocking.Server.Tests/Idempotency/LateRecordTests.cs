@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>The connection is cut under a call for the record of a request, and its first copy arrives late.</summary>
+/// <summary>Tests idempotency records when the connection drops during a call and the original command reaches Redis late.</summary>
 [Tier.System]
 public sealed class LateRecordTests : DedicatedRedisTestBase
 {

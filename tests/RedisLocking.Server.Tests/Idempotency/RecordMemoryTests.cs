@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>When a lease has ended, small marks replace the records of its requests, and give a repetition the same result.</summary>
+/// <summary>Tests that small marks replace the idempotency records of a lease that is no longer held, and that retries get the same result.</summary>
 [Tier.Redis]
 public sealed class RecordMemoryTests : DedicatedRedisTestBase
 {

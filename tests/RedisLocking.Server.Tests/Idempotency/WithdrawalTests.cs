@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>A client no longer wants the lock that it has asked for, and does not know what became of its request.</summary>
+/// <summary>Tests withdrawing an acquire request whose outcome the client doesn't know.</summary>
 [Tier.Redis]
 public sealed class WithdrawalTests(RedisServerFixture redis)
 {

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Jobs;
 
-/// <summary>Jobs that run once for each occurrence.</summary>
+/// <summary>Tests the endpoints that run a job once per occurrence.</summary>
 [Tier.Redis]
 public sealed class JobTests(RedisServerFixture redis)
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Leases;
 
-/// <summary>A release whose answer was lost, so that it is sent again.</summary>
+/// <summary>Tests release requests that are retried after a lost response.</summary>
 [Tier.Redis]
 public sealed class RepeatedReleaseTests(RedisServerFixture redis)
 {

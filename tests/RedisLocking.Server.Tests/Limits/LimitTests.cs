@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Server.Tests.Limits;
 
-/// <summary>Too much is refused, and nothing runs out.</summary>
+/// <summary>Tests the limits on waiting requests and on the request rate.</summary>
 [Tier.Unit]
 public sealed class LimitTests
 {
@@ -25,7 +25,7 @@ public sealed class LimitTests
         (await service.Http.PostAsync("/v1/locks/b", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.TooManyRequests);
         (await service.Http.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Created);
 
-        // Those who wait have their turn.
+        // The admitted requests still acquire the lock in turn.
         await service.Http.DeleteAsync(held.Lease);
         for (var left = waiting.Count; left > 0; left--)
         {

@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Limits;
 
-/// <summary>What is large, or stays open, is limited.</summary>
+/// <summary>Tests the limits on large request bodies and open event streams.</summary>
 [Tier.Unit]
 public sealed class MemoryTests
 {

@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Limits;
 
-/// <summary>What a Redis that stalls has to answer when it goes on.</summary>
+/// <summary>Tests that the memory budget limits the reads that accumulate while Redis is paused.</summary>
 [Tier.System]
 public sealed class StalledRedisTests
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Locks;
 
-/// <summary>Taking locks over HTTP, in memory and on Redis.</summary>
+/// <summary>Tests acquiring locks over HTTP, in memory and on Redis.</summary>
 [Tier.Redis]
 public sealed class AcquireTests(RedisServerFixture redis)
 {

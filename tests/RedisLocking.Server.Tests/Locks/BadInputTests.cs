@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Locks;
 
-/// <summary>What is refused, and in which words. Nothing of it is ever a 500.</summary>
+/// <summary>Tests the error responses for invalid lock requests, which must never be 500.</summary>
 [Tier.Redis]
 public sealed class BadInputTests(RedisServerFixture redis)
 {

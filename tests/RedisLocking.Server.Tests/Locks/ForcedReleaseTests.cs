@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Locks;
 
-/// <summary>A lock that is taken away by a request that comes twice, as proxies may send it.</summary>
+/// <summary>Tests force-release requests, including duplicates that a proxy can send.</summary>
 [Tier.Redis]
 public sealed class ForcedReleaseTests(RedisServerFixture redis)
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Locks;
 
-/// <summary>A released lock stays taken until a least time has passed since its grant.</summary>
+/// <summary>Tests that a released lock remains unavailable until its minimum hold time has elapsed.</summary>
 [Tier.Redis]
 public sealed class MinHoldTests(RedisServerFixture redis)
 {

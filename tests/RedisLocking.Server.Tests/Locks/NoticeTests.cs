@@ -3,7 +3,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Locks;
 
-/// <summary>What is served, and probably not meant.</summary>
+/// <summary>Tests the notice header, which flags valid requests that are probably unintended.</summary>
 [Tier.Unit]
 public sealed class NoticeTests
 {

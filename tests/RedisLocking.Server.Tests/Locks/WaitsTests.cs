@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Locks;
 
-/// <summary><c>GET /v1/waits</c>.</summary>
+/// <summary>Tests <c>GET /v1/waits</c>.</summary>
 [Tier.Redis]
 public sealed class WaitsTests(RedisServerFixture redis)
 {

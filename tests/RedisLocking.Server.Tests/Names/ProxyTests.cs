@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Names;
 
-/// <summary>Requests as proxies send them on.</summary>
+/// <summary>Tests requests that a proxy has forwarded or rewritten.</summary>
 [Tier.Unit]
 public sealed class ProxyTests
 {

@@ -2,7 +2,7 @@ using RedisLocking.Server.Overview;
 
 namespace RedisLocking.Server.Tests.Overview;
 
-/// <summary>In which order people expect names.</summary>
+/// <summary>Tests the natural sort order of lock names.</summary>
 [Tier.Unit]
 public sealed class NameOrderTests
 {

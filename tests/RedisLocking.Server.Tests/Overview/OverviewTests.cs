@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Overview;
 
-/// <summary><c>GET /v1/overview</c>.</summary>
+/// <summary>Tests <c>GET /v1/overview</c>.</summary>
 [Tier.Redis]
 public sealed class OverviewTests(RedisServerFixture redis)
 {
@@ -94,7 +94,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
         (answer.Status, answer["detail"]).ShouldBe((HttpStatusCode.BadRequest, detail));
     }
 
-    // The service waits only a moment for its first reading of the locks, and then answers with those that it has found.
+    // The service waits only briefly for its first scan of the locks, and then returns a partial result.
     private static Task UntilReadAsync(ServiceClient http) =>
         Eventually.BecomesTrueAsync(async () => (await http.GetAsync("/v1/overview")).Json.GetProperty("isComplete").GetBoolean(), "all locks were read");
 

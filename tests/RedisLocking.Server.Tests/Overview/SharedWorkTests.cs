@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Overview;
 
-/// <summary>Work that is done once for everybody, and then rests.</summary>
+/// <summary>Tests that concurrent callers share one run of an operation, and that runs are throttled.</summary>
 [Tier.Unit]
 public sealed class SharedWorkTests
 {

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Reserve;
 
-/// <summary>Fills Redis through the service.</summary>
+/// <summary>Provides helpers that fill Redis and control its memory limit.</summary>
 internal static class Filling
 {
     public const int Megabyte = 1024 * 1024;

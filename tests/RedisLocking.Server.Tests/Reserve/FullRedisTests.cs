@@ -5,7 +5,7 @@ using static RedisLocking.Server.Tests.Reserve.Filling;
 
 namespace RedisLocking.Server.Tests.Reserve;
 
-/// <summary>Values cannot take locks down.</summary>
+/// <summary>Tests that stored values can't use the memory that locks need.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class FullRedisTests
 {
@@ -142,7 +142,7 @@ public sealed class FullRedisTests
         (await service.Http.GetAsync("/v1/kv/large")).Status.ShouldBe(expected == HttpStatusCode.OK ? HttpStatusCode.NotFound : HttpStatusCode.OK);
     }
 
-    // The service may use a reading of the memory for a second.
+    // The service can cache the memory usage for one second.
     private static Task UntilRefusedAsync(TestService service) =>
         Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are refused");
 

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Reserve;
 
-/// <summary>What is admitted between two readings of the memory. The limit is 16,000,000 bytes.</summary>
+/// <summary>Tests which writes are admitted between two memory measurements. The limit is 16,000,000 bytes.</summary>
 [Tier.Unit]
 public sealed class LockReserveTests : IDisposable
 {

@@ -5,7 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Reserve;
 
-/// <summary>The setting <c>Store:MemoryLimit</c>.</summary>
+/// <summary>Tests the <c>Store:MemoryLimit</c> setting.</summary>
 [Tier.Unit]
 public sealed class MemoryLimitTests
 {

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Sequences;
 
-/// <summary>Sequences over HTTP, in memory and on Redis.</summary>
+/// <summary>Tests sequences over HTTP, in memory and on Redis.</summary>
 [Tier.Redis]
 public sealed class SequenceTests(RedisServerFixture redis)
 {

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Shutdown;
 
-/// <summary>A service that stops.</summary>
+/// <summary>Tests graceful shutdown.</summary>
 [Tier.Redis]
 public sealed class DrainingTests(RedisServerFixture redis)
 {
@@ -77,7 +77,7 @@ public sealed class DrainingTests(RedisServerFixture redis)
         (await waiting).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await waiting).Headers["Retry-After"].ShouldBe("1");
 
-        // The answer does not wait for the call that leaves the queue. Without that call, the place would stay for 30 s.
+        // The response doesn't wait for the call that leaves the queue. Without that call, the queue entry would remain for 30 seconds.
         await Eventually.BecomesTrueAsync(async () => (await other.Http.GetAsync("/v1/locks/a"))["waiters"] == "0", "the request has left the queue", TimeSpan.FromSeconds(10));
         (await other.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }

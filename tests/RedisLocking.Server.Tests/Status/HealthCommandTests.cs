@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Status;
 
-/// <summary>What an image asks itself.</summary>
+/// <summary>Tests the command that the container image uses as its health check.</summary>
 [Tier.Unit]
 public sealed class HealthCommandTests
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Status;
 
-/// <summary>The service is ready exactly when renewals work, and tells Prometheus how Redis is.</summary>
+/// <summary>Tests that the service is ready exactly when renewals work, and that its metrics report the state of Redis.</summary>
 [Tier.System]
 public sealed class ReadinessTests
 {

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Stores;
 
-/// <summary>A rented Redis: a failover behind one name, a password that changes, and a policy that evicts.</summary>
+/// <summary>Tests managed Redis features: failover behind one endpoint, password rotation, and eviction policies.</summary>
 [Tier.Redis]
 public sealed class ManagedRedisTests
 {
@@ -77,7 +77,7 @@ public sealed class ManagedRedisTests
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
     }
 
-    // Locks, values and recorded answers each have their own connection.
+    // Locks, values and idempotency records each use a separate connection.
     private static async Task ShouldServeAsync(TestService service, Answer granted)
     {
         var name = $"{Guid.NewGuid():N}";

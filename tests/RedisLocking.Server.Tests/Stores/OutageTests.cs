@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Stores;
 
-/// <summary>A Redis that is not there.</summary>
+/// <summary>Tests the service while Redis is unavailable.</summary>
 [Tier.System]
 public sealed class OutageTests
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Stores;
 
-/// <summary>How values are kept, as the section <c>Store</c> says.</summary>
+/// <summary>Tests the <c>Store</c> configuration section and the Redis connection string.</summary>
 [Tier.Redis]
 public sealed class StoreSettingTests(RedisServerFixture redis)
 {

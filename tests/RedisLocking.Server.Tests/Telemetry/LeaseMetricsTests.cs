@@ -5,7 +5,7 @@ using static RedisLocking.Server.Tests.Telemetry.MeteredService;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>The metrics of the clients' leases, on two replicas.</summary>
+/// <summary>Tests the lease metrics across two service instances.</summary>
 [Tier.System]
 public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>A replica, and its metrics as Prometheus reads them.</summary>
+/// <summary>Hosts a service instance and reads its Prometheus metrics.</summary>
 internal sealed class MeteredService(TestService service, int port) : IAsyncDisposable
 {
     private readonly ServiceClient _metrics = new(new Uri($"http://127.0.0.1:{port}"));
@@ -19,12 +19,12 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
         return new MeteredService(await startWithSetting($"Metrics:Port={port}"), port);
     }
 
-    /// <summary>The series of a metric, by the values of their labels, as in <c>mutex expired</c>.</summary>
+    /// <summary>Returns the series of a metric, keyed by their label values, such as <c>mutex expired</c>.</summary>
     public async Task<Dictionary<string, double>> ReadAsync(string metric) => (await _metrics.GetAsync("/metrics")).Text.Split('\n')
         .Where(line => line.Split('{', ' ')[0] == metric)
         .ToDictionary(line => string.Join(' ', line.Split('"').Where((_, index) => index % 2 == 1)), line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
-    /// <summary>The series that are not 0 in the sum over replicas, in order, as in <c>mutex expired=2, read forced=1</c>.</summary>
+    /// <summary>Sums a metric across instances and formats the nonzero series in order, such as <c>mutex expired=2, read forced=1</c>.</summary>
     public static async Task<string> SumAsync(string metric, params MeteredService[] replicas) => string.Join(", ", (await Task.WhenAll(replicas.Select(one => one.ReadAsync(metric))))
         .SelectMany(series => series).Where(series => series.Value != 0).GroupBy(series => series.Key)
         .Select(same => $"{same.Key}={same.Sum(series => series.Value)}").Order(StringComparer.Ordinal));

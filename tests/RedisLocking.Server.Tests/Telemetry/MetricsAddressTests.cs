@@ -11,7 +11,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>Where the port of the metrics listens.</summary>
+/// <summary>Tests the listen address of the metrics port.</summary>
 [Tier.Unit]
 public sealed class MetricsAddressTests
 {

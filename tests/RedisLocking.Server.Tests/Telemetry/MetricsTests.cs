@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>What Prometheus reads.</summary>
+/// <summary>Tests the Prometheus endpoint and its text format.</summary>
 [Tier.Redis]
 public sealed partial class MetricsTests(RedisServerFixture redis)
 {
@@ -135,7 +135,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
 
     private static IEnumerable<string> Samples(string text) => text.Split('\n').Where(line => line.Length > 0 && line[0] != '#');
 
-    /// <summary>What breaks the rules of prometheus.io, "Exposition formats", as far as a writer can break them.</summary>
+    /// <summary>Returns the violations of the Prometheus text exposition format.</summary>
     private static List<string> FormatMistakes(string text)
     {
         var mistakes = new List<string>();

@@ -6,7 +6,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>What a collector receives of real requests.</summary>
+/// <summary>Tests the telemetry that the service exports over OTLP.</summary>
 [Tier.Unit]
 public sealed class OtlpExportTests
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>An OpenTelemetry collector as far as an exporter sees it: takes <c>http/protobuf</c> on loopback and keeps it.</summary>
+/// <summary>Simulates an OpenTelemetry collector that records <c>http/protobuf</c> requests on a loopback port.</summary>
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly WebApplication _app;
@@ -20,10 +20,10 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public string Address => _app.Urls.First();
 
-    /// <summary>The spans that were posted to <c>/v1/traces</c>.</summary>
+    /// <summary>Gets the spans that were posted to <c>/v1/traces</c>.</summary>
     public IReadOnlyList<OtlpSpan> Spans => [.. BodiesAt("/v1/traces").SelectMany(OtlpSpan.ReadAll)];
 
-    /// <summary>Everything that was posted to a path, as it came.</summary>
+    /// <summary>Returns the raw request bodies that were posted to a path.</summary>
     public IReadOnlyList<byte[]> BodiesAt(string path)
     {
         lock (_received)

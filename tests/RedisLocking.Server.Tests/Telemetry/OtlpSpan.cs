@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>A span as it was exported: field numbers are those of OpenTelemetry's <c>trace.proto</c> and <c>common.proto</c>.</summary>
+/// <summary>Represents an exported span. The field numbers are from OpenTelemetry's <c>trace.proto</c> and <c>common.proto</c>.</summary>
 internal sealed record OtlpSpan(string Name, IReadOnlyDictionary<string, string> Attributes)
 {
     private const int ResourceSpans = 1, ScopeSpans = 2, Spans = 2, SpanName = 5, SpanAttributes = 9, Key = 1, Value = 2;

@@ -4,12 +4,12 @@ using System.Text;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>The fields of one protobuf message, without its schema.</summary>
+/// <summary>Parses the fields of a protobuf message without a schema.</summary>
 internal sealed class ProtobufMessage
 {
     private readonly List<(int Number, object Value)> _fields = [];
 
-    /// <summary>The only field of a message that is a union, as text.</summary>
+    /// <summary>Gets the only field of a <c>oneof</c> message as a string.</summary>
     public string FirstValue => _fields[0].Value is byte[] text ? Encoding.UTF8.GetString(text) : Convert.ToString(_fields[0].Value, CultureInfo.InvariantCulture)!;
 
     public static ProtobufMessage Read(ReadOnlySpan<byte> bytes)

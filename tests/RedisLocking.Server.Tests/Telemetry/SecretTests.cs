@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>Handles and keys stay where they belong.</summary>
+/// <summary>Tests that lease handles and keys don't appear in logs or spans.</summary>
 [Tier.Unit]
 public sealed class SecretTests
 {
@@ -83,7 +83,7 @@ public sealed class SecretTests
 
         public void Dispose()
         {
-            // Nothing is open.
+            // There is nothing to dispose.
         }
     }
 }

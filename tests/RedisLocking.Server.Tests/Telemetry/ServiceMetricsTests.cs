@@ -7,7 +7,7 @@ using static RedisLocking.Server.Tests.Telemetry.MeteredService;
 
 namespace RedisLocking.Server.Tests.Telemetry;
 
-/// <summary>What the alerts need to know about a replica.</summary>
+/// <summary>Tests the service metrics that the alerts use.</summary>
 [Tier.Redis]
 public sealed class ServiceMetricsTests(RedisServerFixture redis)
 {

@@ -4,7 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Transactions;
 
-/// <summary>What is refused of transactions, and where it says that the mistake is. Nothing of it is ever a 500.</summary>
+/// <summary>Tests the error responses for invalid transactions, which must never be 500.</summary>
 [Tier.Unit]
 public sealed class TransactionBadInputTests
 {

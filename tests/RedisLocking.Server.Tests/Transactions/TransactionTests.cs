@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Transactions;
 
-/// <summary>Several values in one step over HTTP, in memory and on Redis.</summary>
+/// <summary>Tests transactions over HTTP, in memory and on Redis.</summary>
 [Tier.Redis]
 public sealed class TransactionTests(RedisServerFixture redis)
 {

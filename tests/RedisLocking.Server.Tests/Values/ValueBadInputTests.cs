@@ -4,7 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Values;
 
-/// <summary>What is refused of values, and in which words.</summary>
+/// <summary>Tests the error responses for invalid value requests.</summary>
 [Tier.Unit]
 public sealed class ValueBadInputTests
 {

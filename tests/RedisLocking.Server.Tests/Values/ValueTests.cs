@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Values;
 
-/// <summary>Values over HTTP, in memory and on Redis.</summary>
+/// <summary>Tests values over HTTP, in memory and on Redis.</summary>
 [Tier.Redis]
 public sealed class ValueTests(RedisServerFixture redis)
 {
