@@ -10,7 +10,7 @@ public static class Problems
 
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
     public static ProblemHttpResult EditHasEnded() => Problem(StatusCodes.Status410Gone,
-        "Your edit has ended", "Your edit has ended: it was taken over or timed out. Further changes are not saved. What you typed is still in this page.");
+        "Your edit has ended", "Your edit has ended: it was taken over or timed out. Nothing more of it is saved. What you typed is still in this page.");
 
     public static ProblemHttpResult NotYourEdit() => Problem(StatusCodes.Status400BadRequest,
         "Not your edit", "The handle does not belong to your edit of this document.");

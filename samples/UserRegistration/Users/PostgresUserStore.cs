@@ -7,8 +7,8 @@ using UserRegistration.Points;
 namespace UserRegistration.Users;
 
 /// <summary>
-/// Users and unsent grants as tables. The lock keeps duplicates from running at the same time; the fence refuses a server that
-/// was paused past its lease's end and writes all the same.
+/// Stores users and unsent grants in PostgreSQL. The lock prevents duplicates from running concurrently, and the fence rejects a write from an
+/// instance that was paused until after its lease expired.
 /// </summary>
 public sealed class PostgresUserStore(NpgsqlDataSource database, SqlFence fence, RegistrationAnswers answers, IOptions<RegistrationOptions> options) : IUserStore
 {
@@ -29,7 +29,7 @@ public sealed class PostgresUserStore(NpgsqlDataSource database, SqlFence fence,
         await using var connection = await database.OpenConnectionAsync();
         await using var transaction = await connection.BeginTransactionAsync();
 
-        // First the guard, then the look that decides: from here on transactions of this name are in line.
+        // The guard serializes the transactions for this name, so the check that follows it is authoritative.
         if (_usesFence)
         {
             await fence.GuardAsync(transaction, lease);

@@ -9,8 +9,8 @@ using UserRegistration.Points;
 namespace UserRegistration.Users;
 
 /// <summary>
-/// The rows of a name as a Redis list, and the unsent grants as a hash. Both are written by a transaction that Redis executes
-/// only while the lock is still the writer's.
+/// Stores the rows for each name in a Redis list, and the unsent grants in a hash. Both are written in one transaction that Redis executes only
+/// if the writer still holds the lock.
 /// </summary>
 public sealed class RedisUserStore(SampleRedis redis, IOptions<RegistrationOptions> options) : IUserStore
 {
@@ -30,7 +30,7 @@ public sealed class RedisUserStore(SampleRedis redis, IOptions<RegistrationOptio
         ArgumentNullException.ThrowIfNull(grant);
         ArgumentNullException.ThrowIfNull(lease);
 
-        // Not executed: the lease is gone, which the next guard says by throwing, or it was renewed in that very moment.
+        // The transaction is aborted if the lease was lost or concurrently renewed. Retry, because the next guard throws if it was lost.
         bool executed;
         do
             executed = await redis.CallAsync(database => TryAddAsync(database.CreateTransaction(), name, user, grant, lease));

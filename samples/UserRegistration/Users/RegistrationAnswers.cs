@@ -3,7 +3,7 @@ using RedisLocking;
 
 namespace UserRegistration.Users;
 
-/// <summary>Stores the answer of a registration in the transaction of its user, so that either both exist or neither.</summary>
+/// <summary>Stores a registration's response in the same transaction as its user.</summary>
 public sealed class RegistrationAnswers(SqlAnswerStore answers, IHttpContextAccessor request)
 {
     public async Task KeepAsync(DbTransaction transaction, RegistrationResponse registered)

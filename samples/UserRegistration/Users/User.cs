@@ -1,4 +1,4 @@
 namespace UserRegistration.Users;
 
-/// <summary>One stored row.</summary>
+/// <summary>Represents a stored user.</summary>
 public sealed record User(Guid Id, string UserName, DateTimeOffset RegisteredAt);

@@ -4,27 +4,27 @@ using System.Text;
 namespace UserRegistration.Users;
 
 /// <summary>
-/// A user's name as it was typed, and as it is compared. The lock, the look and the store all use
-/// <see cref="Normalized"/>: were they to differ, two spellings of a name would be two locks on one user.
+/// Represents a user name in its original and normalized forms. The lock, the lookup and the store must all use the same normalization, or two
+/// spellings of one name would have different locks.
 /// </summary>
 public sealed class UserName
 {
-    /// <summary>In characters of Unicode, so that an emoji is one. 200 of them always fit into a lock's name.</summary>
+    /// <summary>The maximum length in Unicode scalar values. A name of this length always fits in a lock name.</summary>
     public const int MaxLength = 200;
 
     private UserName(string typed, string normalized) => (Typed, Normalized) = (typed, normalized);
 
-    /// <summary>Without the white space around it.</summary>
+    /// <summary>Gets the name as it was entered, without leading and trailing white space.</summary>
     public string Typed { get; }
 
     /// <summary>
-    /// In Unicode's composed form and in lower case, by way of the capitals: so names that <see cref="StringComparison.OrdinalIgnoreCase"/> takes for equal are one name, as they are to
-    /// the modifier <c>lower</c> of the lock.
+    /// Gets the name in Unicode normalization form C, converted to uppercase and then to lowercase. Names that are equal under <see
+    /// cref="StringComparison.OrdinalIgnoreCase"/> therefore have the same value, as with the lock template's <c>lower</c> modifier.
     /// </summary>
     public string Normalized { get; }
 
-    /// <exception cref="FormatException">It is none; <see cref="TryParse"/> asks first.</exception>
-    public static UserName Parse(string text) => TryParse(text, out var name) ? name : throw new FormatException("This is no user name.");
+    /// <exception cref="FormatException"><paramref name="text"/> isn't a valid user name.</exception>
+    public static UserName Parse(string text) => TryParse(text, out var name) ? name : throw new FormatException("The text is not a valid user name.");
 
     public static bool TryParse(string? text, [NotNullWhen(true)] out UserName? name)
     {
@@ -35,6 +35,6 @@ public sealed class UserName
         return name is not null;
     }
 
-    // What no value of a lock's name may hold.
+    // These characters aren't allowed in a lock name's placeholder values.
     private static bool IsForbidden(char character) => char.IsControl(character) || character is '{' or '}';
 }

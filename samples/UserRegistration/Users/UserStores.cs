@@ -5,7 +5,7 @@ namespace UserRegistration.Users;
 
 public static class UserStores
 {
-    /// <summary>Users in PostgreSQL when <c>ConnectionStrings:Users</c> is set, beside the locks otherwise.</summary>
+    /// <summary>Stores users in PostgreSQL if <c>ConnectionStrings:Users</c> is set, and otherwise in Redis or in memory, like the locks.</summary>
     public static void AddUsers(this IHostApplicationBuilder builder, bool onRedis)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace RedisLocking.Chart.Tests;
 
-/// <summary>Where this was built from.</summary>
+/// <summary>Provides paths in the repository from which the tests were built.</summary>
 internal static class RepositoryFolder
 {
     public static string Root { get; } = typeof(RepositoryFolder).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()

@@ -3,10 +3,10 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Image;
 
-/// <summary>The image and the chart say the same: who runs it, what runs, and at which port.</summary>
+/// <summary>Tests that the Dockerfile matches the chart's user, command and port.</summary>
 public sealed partial class DockerfileTests(ChartTools tools)
 {
-    /// <summary>The last stage, which is what is shipped.</summary>
+    /// <summary>The lines of the last build stage, which produces the published image.</summary>
     private static readonly string[] Shipped = File.ReadAllText(Path.Combine(RepositoryFolder.Root, "src", "RedisLocking.Server", "Dockerfile"))
         .Split("\nFROM ")[^1].Split('\n');
 

@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>What a cluster may do with the pods, and who may reach them.</summary>
+/// <summary>Tests the chart's network policy, disruption budget, security context and ingress path.</summary>
 public sealed class ClusterRuleTests(ChartTools tools)
 {
     private const string NobodyTests = "apiKeys: { existingSecret: keys }";

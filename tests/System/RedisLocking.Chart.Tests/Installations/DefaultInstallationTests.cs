@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>Without any value the chart is an installation that one may keep: two servers, and a Redis that writes what it grants.</summary>
+/// <summary>Tests that the default values produce a usable installation, with two service pods and a persistent Redis server.</summary>
 public sealed class DefaultInstallationTests(ChartTools tools)
 {
     [Fact]

@@ -1,11 +1,11 @@
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>One way of installing the chart.</summary>
-/// <param name="Values">What the user writes.</param>
-/// <param name="ExistingSecrets">The keys of Secrets that the user made before, as <c>secret/key</c>.</param>
+/// <summary>Represents one configuration of the chart.</summary>
+/// <param name="Values">The user's values, as YAML.</param>
+/// <param name="ExistingSecrets">The keys of Secrets that the user has already created, as <c>secret/key</c>.</param>
 internal sealed record Installation(string Values, params string[] ExistingSecrets)
 {
-    /// <summary>The matrix: every shape that the store can have, everything that can be switched on, and everything off.</summary>
+    /// <summary>Gets the test matrix, which covers every store topology and has all optional features both enabled and disabled.</summary>
     public static IReadOnlyDictionary<string, Installation> All { get; } = new Dictionary<string, Installation>
     {
         ["default"] = new(""),

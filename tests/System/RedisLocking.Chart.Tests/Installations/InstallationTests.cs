@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>Every way of installing the chart gives objects that Kubernetes takes and that fit together.</summary>
+/// <summary>Tests that every chart configuration renders valid and consistent Kubernetes objects.</summary>
 public sealed class InstallationTests(ChartTools tools)
 {
     public static TheoryData<string> Names => [.. Installation.All.Keys];

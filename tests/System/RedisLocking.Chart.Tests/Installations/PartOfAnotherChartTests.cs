@@ -4,7 +4,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>The chart as a part of a user's own chart.</summary>
+/// <summary>Tests the chart as a subchart.</summary>
 public sealed class PartOfAnotherChartTests(ChartTools tools)
 {
     [Theory]

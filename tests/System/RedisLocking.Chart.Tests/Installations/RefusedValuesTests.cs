@@ -2,12 +2,12 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>Values that cannot work are refused, with a sentence that names them and says what is allowed.</summary>
+/// <summary>Tests that invalid values are rejected with a message that identifies the problem.</summary>
 public sealed class RefusedValuesTests(ChartTools tools)
 {
     private const string Hash = "sha256:0000000000000000000000000000000000000000000000000000000000000000";
 
-    /// <summary>Rules across values: all that are broken are told at once.</summary>
+    /// <summary>Gets combinations of values that are invalid together, and the expected messages.</summary>
     public static TheoryData<string, string> Together => new()
     {
         { "store: memory", "replicas=2 are several that know nothing of each other. Set replicas=1, or store=embedded." },
@@ -46,7 +46,7 @@ public sealed class RefusedValuesTests(ChartTools tools)
         { "metrics: { port: 8080 }", "is the port of the service itself" },
     };
 
-    /// <summary>What the schema says of one value alone.</summary>
+    /// <summary>Gets individual values that the schema rejects, and the expected messages.</summary>
     public static TheoryData<string, string> Alone => new()
     {
         { "stor: memory", "additional properties 'stor' not allowed" },

@@ -6,7 +6,7 @@ using YamlDotNet.Serialization;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>The alerts as the chart renders them. <see cref="FiringTests"/> lets them fire.</summary>
+/// <summary>Tests the rendered alert rules. <see cref="FiringTests"/> tests that they fire.</summary>
 public sealed partial class AlertRuleTests(ChartTools tools)
 {
     [Fact]

@@ -3,10 +3,10 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>The alerts of a rendered chart.</summary>
+/// <summary>Reads the alert rules from a rendered chart.</summary>
 internal static class AlertRules
 {
-    /// <summary>The text that Prometheus reads. The operator writes the spec of a PrometheusRule to a file as it is, and JSON is YAML.</summary>
+    /// <summary>Returns the rule file for Prometheus. The operator writes a PrometheusRule's spec to a file unchanged, and JSON is valid YAML.</summary>
     public static string FileOf(RenderedChart chart) => chart.Of("PrometheusRule").SingleOrDefault() is { } rule
         ? rule.Spec!.ToJsonString()
         : chart.Of("ConfigMap").Single(map => map.Name.EndsWith("-alerts", StringComparison.Ordinal)).Data["redis-locking.rules.yaml"];

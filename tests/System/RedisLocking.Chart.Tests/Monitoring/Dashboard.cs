@@ -4,7 +4,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>The dashboard for Grafana, and what its queries ask for.</summary>
+/// <summary>Parses the Grafana dashboard and its queries.</summary>
 internal static partial class Dashboard
 {
     public static string Text { get; } = File.ReadAllText(RepositoryFolder.InChart("dashboards", "redis-locking.json"));
@@ -16,7 +16,7 @@ internal static partial class Dashboard
         from target in panel["targets"].Items()
         select (panel.Text("title")!, target.Text("expr")!, target.Text("legendFormat")!);
 
-    /// <summary>What an expression asks a metric for: labels that must have a value, and labels by which it is summed or named.</summary>
+    /// <summary>Returns the metrics in an expression, each with its label matchers and grouping labels.</summary>
     public static IEnumerable<Asked> Read(string expression)
     {
         var by = By().Matches(expression).SelectMany(match => match.Groups[1].Value.Split(", ")).Where(label => label != "le").ToList();
@@ -41,5 +41,5 @@ internal static partial class Dashboard
     private static partial Regex Label();
 }
 
-/// <summary>What a query asks a metric for.</summary>
+/// <summary>Represents a metric that a query uses, with its label matchers and grouping labels.</summary>
 internal sealed record Asked(string Metric, IReadOnlyList<(string Label, string Value)> Conditions, IReadOnlyList<string> By);

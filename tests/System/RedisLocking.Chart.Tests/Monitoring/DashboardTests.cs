@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>The dashboard shows what there is: each of its queries finds what it asks for among the metrics of a service that has seen everything.</summary>
+/// <summary>Tests the Grafana dashboard's queries against the metrics that a running service exports.</summary>
 public sealed class DashboardTests(ChartTools tools)
 {
     private const string Deadlocks = "Deadlocks";
@@ -21,7 +21,7 @@ public sealed class DashboardTests(ChartTools tools)
 
         Dashboard.Queries.SelectMany(query => FindMissing(query.Expression).Select(missing => $"{query.Panel}: {missing}")).Distinct().ShouldBeEmpty();
 
-        // "this or that" asks for one metric under the names that it has in different patches of .NET.
+        // An "or" expression lists the names that one metric has in different .NET patch versions.
         IEnumerable<string> FindMissing(string expression)
         {
             var alternatives = expression.Split(" or ").Select(one => Dashboard.Read(one).SelectMany(exported.FindMissing).ToList()).ToList();
@@ -81,7 +81,7 @@ public sealed class DashboardTests(ChartTools tools)
                select (x, y);
     }
 
-    /// <summary>A service grants, refuses, hands over, renews, releases and turns away; then its metrics are read.</summary>
+    /// <summary>Makes a service acquire, reject, hand off, renew, release and throttle, and then returns its metrics.</summary>
     private static async Task<string> MeasureAsync()
     {
         var metrics = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);

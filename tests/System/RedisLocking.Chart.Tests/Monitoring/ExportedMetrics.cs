@@ -2,17 +2,17 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>A page of /metrics: each line of it with its name and labels.</summary>
+/// <summary>Parses the response of /metrics into series with their labels.</summary>
 internal sealed partial class ExportedMetrics(string page)
 {
-    /// <summary>Whom Prometheus adds itself.</summary>
+    /// <summary>The labels that Prometheus adds when it scrapes.</summary>
     private static readonly string[] Added = ["job", "instance"];
 
     private readonly ILookup<string, Dictionary<string, string>> _series = Line().Matches(page).ToLookup(
         line => line.Groups[1].Value,
         line => Label().Matches(line.Groups[2].Value).ToDictionary(label => label.Groups[1].Value, label => label.Groups[2].Value));
 
-    /// <summary>What is asked for, and not there.</summary>
+    /// <summary>Describes the metrics, labels and label values that a query uses but the service doesn't export.</summary>
     public IEnumerable<string> FindMissing(Asked asked)
     {
         if (!_series.Contains(asked.Metric))

@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>The rendered alerts in a real Prometheus, which scrapes real servers on a real Redis. tests/run.sh alerts runs them.</summary>
+/// <summary>Tests the rendered alerts with real Prometheus, service and Redis processes. Run them with <c>tests/run.sh alerts</c>.</summary>
 [Trait("Category", "Alerts")]
 public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedCluster>
 {

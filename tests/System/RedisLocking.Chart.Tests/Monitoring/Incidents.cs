@@ -4,15 +4,15 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>What happens to an installation, and the alerts that fire then. No other alert may fire.</summary>
-/// <param name="PlayAsync">Causes the incident, and waits for its alerts.</param>
-/// <param name="Alerts">Their names after <c>RedisLocking</c>.</param>
+/// <summary>Represents an incident and the only alerts that it's expected to fire.</summary>
+/// <param name="PlayAsync">Causes the incident and waits for its alerts.</param>
+/// <param name="Alerts">The alert names, without the <c>RedisLocking</c> prefix.</param>
 internal sealed record Incident(Func<WatchedInstallation, Task> PlayAsync, params string[] Alerts)
 {
-    /// <summary>More values below <c>metrics.alerts</c>.</summary>
+    /// <summary>Gets additional values for <c>metrics.alerts</c>.</summary>
     public string Values { get; init; } = "";
 
-    /// <summary>Whether Prometheus scrapes the first server from its start.</summary>
+    /// <summary>Gets whether Prometheus scrapes the first service instance from the time it starts.</summary>
     public bool IsScraped { get; init; } = true;
 }
 
@@ -37,7 +37,7 @@ internal static class Incidents
         for (var number = 0; number < 20; number++)
             await TakeAsync(locks, $"held-{number}", "10m");
 
-        // Then the rule must find an increase, because the counter of an older server no longer counts as a whole.
+        // Wait until the instances are old enough that the rule must detect an increase instead of using the counter's total.
         await locks.Prometheus.UntilAsync($"min(redislocking_service_uptime_seconds{{job='{locks.Job}'}}) > 10 * {Prometheus.SecondsPerMinute}");
         await TakeAsync(locks, "abandoned", "100ms");
         await locks.SendAsync(HttpMethod.Delete, "/v1/locks/forced");
@@ -108,7 +108,7 @@ internal static class Incidents
         await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithPatience());
         await locks.UntilResolvedAsync("LongQueues");
 
-        // The waits end at different times, so that the queue is never empty.
+        // The waits time out at different times, so that the queue is never empty.
         async Task WaitAsync(int number)
         {
             while (true)

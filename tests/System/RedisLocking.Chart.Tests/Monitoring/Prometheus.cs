@@ -6,10 +6,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>A real Prometheus from the PATH, whose rules run ten times as fast as they are written.</summary>
+/// <summary>Runs Prometheus from the PATH, with the durations in its rules shortened tenfold.</summary>
 internal sealed partial class Prometheus : IAsyncDisposable
 {
-    /// <summary>The only change to the rules: how long each of their minutes lasts. The scrapes of 30 s shrink a little more.</summary>
+    /// <summary>
+    /// The number of seconds that replaces each minute in the rules, which are otherwise unchanged. The scrape interval is shortened slightly
+    /// more, from 30 to 2 seconds.
+    /// </summary>
     public const int SecondsPerMinute = 6;
 
     private const string Configuration = """
@@ -49,7 +52,7 @@ internal sealed partial class Prometheus : IAsyncDisposable
         }
     }
 
-    /// <summary>Scrapes these ports, with the labels that the operator gives the endpoints of a Service.</summary>
+    /// <summary>Sets the ports to scrape, with the labels that the Prometheus operator adds to the endpoints of a Service.</summary>
     public void SetTargets(string service, IEnumerable<int> ports)
     {
         var file = Path.Combine(_folder, $"{service}.json");
@@ -58,7 +61,7 @@ internal sealed partial class Prometheus : IAsyncDisposable
         File.Move($"{file}.new", file, overwrite: true);
     }
 
-    /// <summary>The series of an expression, each with <c>metric</c> and <c>value</c>.</summary>
+    /// <summary>Returns the series of an expression, each with <c>metric</c> and <c>value</c> properties.</summary>
     public async Task<List<JsonNode>> QueryAsync(string expression) => [.. (await GetAsync($"query?query={Uri.EscapeDataString(expression)}"))["result"].Items()];
 
     public async Task UntilAsync(string expression)

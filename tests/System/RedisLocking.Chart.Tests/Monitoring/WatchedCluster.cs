@@ -4,17 +4,17 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>One Prometheus, an installation for each incident, and an idle one. All run at the same time, because each mostly waits.</summary>
+/// <summary>Runs Prometheus with one installation per incident and one idle installation. They run concurrently because they mostly wait.</summary>
 public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
 {
     private readonly ConcurrentBag<WatchedInstallation> _installations = [];
 
     internal Prometheus Prometheus { get; } = new();
 
-    /// <summary>Each task ends when the alerts of its incident have fired.</summary>
+    /// <summary>Gets a task for each incident that completes when its alerts have fired.</summary>
     internal Dictionary<string, Task<WatchedInstallation>> Played { get; } = [];
 
-    /// <summary>Ends after a start, a rolling restart, and all incidents of the other installations.</summary>
+    /// <summary>Gets a task that completes after the idle installation's startup and rolling restart, and after all incidents.</summary>
     internal Task<WatchedInstallation> Idle { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
@@ -22,7 +22,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
         await Prometheus.StartAsync();
         foreach (var (name, incident) in Incidents.All)
         {
-            // One after the other, because seven starts at once would stall a small machine.
+            // Start the installations sequentially, because seven concurrent starts would overload a small machine.
             var installation = await CreateAsync(name, incident.Values);
             await installation.StartServerAsync(incident.IsScraped);
             Played[name] = PlayAsync(installation, incident);
@@ -61,7 +61,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
             await idle.StopServerAsync();
         }
 
-        // The probes of the kubelet, for as long as the slowest rule needs to fire.
+        // Simulate the kubelet's probes for as long as the slowest rule needs to fire.
         var watched = Task.WhenAll([.. Played.Values, Task.Delay(TimeSpan.FromSeconds(11 * Prometheus.SecondsPerMinute))]);
         while (await Task.WhenAny(watched, Task.Delay(TimeSpan.FromSeconds(1))) != watched)
         {

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
-/// <summary>A release of the chart as processes: a Redis of its own, and servers with the chart's environment, which Prometheus scrapes.</summary>
+/// <summary>Runs a chart release as local processes: a dedicated Redis server, and service instances that Prometheus scrapes.</summary>
 internal sealed class WatchedInstallation(string release, RenderedChart chart, RedisServer redis, Prometheus prometheus) : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-alerts-").FullName;
@@ -21,7 +21,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
 
     public string KeysFile => Path.Combine(_folder, "api-keys", "keys.json");
 
-    /// <summary>The name of the Service of its metrics, which is the label <c>job</c>.</summary>
+    /// <summary>Gets the name of the metrics Service, which is the value of the <c>job</c> label.</summary>
     public string Job => chart.Of("Service").Single(service => service.Name.EndsWith("-metrics", StringComparison.Ordinal)).Name;
 
     private string Alerts => $"alertstate='firing', installation='{release}-redis-locking'";
@@ -42,7 +42,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
 
     public void Scrape() => prometheus.SetTargets(Job, _pods.Select(pod => pod.MetricsPort));
 
-    /// <summary>Starts a server, and waits until it is ready. As in a cluster, it is scraped before that.</summary>
+    /// <summary>Starts a service instance and waits until it's ready. As in a cluster, scraping can start before that.</summary>
     public async Task StartServerAsync(bool isScraped = true)
     {
         var (port, metricsPort) = (LoopbackPort.Pick(), LoopbackPort.Pick());
@@ -59,7 +59,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         await Eventually.BecomesTrueAsync(async () => (await SendAsync(HttpMethod.Get, "/readyz", server: ^1)).Status == HttpStatusCode.OK, "the server is ready");
     }
 
-    /// <summary>Stops the oldest server with SIGTERM.</summary>
+    /// <summary>Stops the oldest service instance with SIGTERM.</summary>
     public async Task StopServerAsync()
     {
         var process = _pods[0].Process;
@@ -83,8 +83,8 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public Task UntilScrapedAsync() => prometheus.UntilAsync($"count(redislocking_service_redis_up{{job='{Job}'}}) == {_pods.Count}");
 
     /// <summary>Waits until an alert fires, and returns its summary.</summary>
-    /// <param name="alert">Its name after <c>RedisLocking</c>.</param>
-    /// <param name="reason">Its label for the reason of a loss. Empty if it has none.</param>
+    /// <param name="alert">The alert name, without the <c>RedisLocking</c> prefix.</param>
+    /// <param name="reason">The value of the loss reason label, or an empty string if the alert has none.</param>
     public async Task<string> UntilFiringAsync(string alert, string reason = "")
     {
         await prometheus.UntilAsync($"ALERTS{{{Alerts}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
@@ -96,7 +96,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
 
     public Task UntilResolvedAsync(string alert) => prometheus.UntilAsync($"absent(ALERTS{{{Alerts}, alertname='RedisLocking{alert}'}})");
 
-    /// <summary>The alerts that have ever fired, by their names after <c>RedisLocking</c>.</summary>
+    /// <summary>Returns the names of all alerts that have fired, without the <c>RedisLocking</c> prefix.</summary>
     public async Task<IEnumerable<string>> FiredAsync() =>
         (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{Alerts}}}[1h]))")).Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
 

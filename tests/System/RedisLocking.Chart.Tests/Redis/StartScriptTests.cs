@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Redis;
 
-/// <summary>A real redis-server starts as the chart has it start, and its probes ask it as the kubelet would.</summary>
+/// <summary>Tests the chart's Redis startup script and probes with a real redis-server.</summary>
 public sealed class StartScriptTests(ChartTools tools) : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-start-").FullName;
@@ -44,7 +44,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         }
     }
 
-    /// <summary>The folders of the container are folders of this test, and its port is a socket; everything else is as it is rendered.</summary>
+    /// <summary>Starts the rendered command, with a temporary directory in place of the container's paths and a Unix socket in place of its port.</summary>
     private async Task<Process> StartAsync(RenderedChart chart, Container container, string password)
     {
         foreach (var (name, text) in chart.The("ConfigMap", "locks-redis-locking-redis").Data)

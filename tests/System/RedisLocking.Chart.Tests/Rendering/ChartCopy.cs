@@ -1,13 +1,13 @@
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>A copy of the chart that a test may break.</summary>
+/// <summary>Represents a temporary copy of the chart that a test can modify.</summary>
 internal sealed class ChartCopy : IDisposable
 {
     public ChartCopy() => Write(Folder);
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("redis-locking-chart-").FullName;
 
-    /// <summary>Copies the chart into a folder.</summary>
+    /// <summary>Copies the chart to a directory.</summary>
     public static void Write(string folder)
     {
         foreach (var file in Directory.EnumerateFiles(RepositoryFolder.Chart, "*", SearchOption.AllDirectories))
@@ -18,7 +18,7 @@ internal sealed class ChartCopy : IDisposable
         }
     }
 
-    /// <summary>Writes something else in the one place where a text stands.</summary>
+    /// <summary>Replaces text that must occur exactly once in a file.</summary>
     public void Replace(string file, string text, string other)
     {
         var path = Path.Combine(Folder, file);

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>Reads what may be absent.</summary>
+/// <summary>Provides extension methods that read optional JSON nodes.</summary>
 internal static class JsonReading
 {
     public static IEnumerable<JsonNode> Items(this JsonNode? list) => list is null ? [] : list.AsArray().Select(item => item!);

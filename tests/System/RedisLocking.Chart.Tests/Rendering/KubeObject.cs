@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>One object of a rendered chart.</summary>
+/// <summary>Represents a Kubernetes object in a rendered chart.</summary>
 internal sealed record KubeObject(JsonObject Json)
 {
     public string Kind => Json["kind"]!.GetValue<string>();
@@ -14,7 +14,7 @@ internal sealed record KubeObject(JsonObject Json)
 
     public IReadOnlyDictionary<string, string> OwnLabels => Labels.Read(Json["metadata"]!["labels"]);
 
-    /// <summary>What a Secret or a ConfigMap holds, as its readers see it.</summary>
+    /// <summary>Gets the decoded data of a Secret or ConfigMap.</summary>
     public IReadOnlyDictionary<string, string> Data => Labels.Read(Json["data"])
         .ToDictionary(entry => entry.Key, entry => Kind == "Secret" ? Encoding.UTF8.GetString(Convert.FromBase64String(entry.Value)) : entry.Value);
 

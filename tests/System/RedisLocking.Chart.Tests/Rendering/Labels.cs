@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>Maps of texts: labels, and what selects by them.</summary>
+/// <summary>Reads and matches Kubernetes labels and selectors.</summary>
 internal static class Labels
 {
     public static IReadOnlyDictionary<string, string> Read(JsonNode? map) =>

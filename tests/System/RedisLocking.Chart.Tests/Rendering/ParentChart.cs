@@ -1,9 +1,9 @@
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>A chart of a user, which has this one as a part.</summary>
+/// <summary>Represents a user's chart that includes this chart as a subchart.</summary>
 internal sealed class ParentChart : IDisposable
 {
-    /// <param name="aliases">Under which names it has it; each is switched by <c>ALIAS.enabled</c>.</param>
+    /// <param name="aliases">The aliases of the subchart. Each is enabled by <c>ALIAS.enabled</c>.</param>
     public ParentChart(params string[] aliases)
     {
         ChartCopy.Write(Path.Combine(Folder, "charts", "redis-locking"));

@@ -2,19 +2,19 @@ using System.Text.Json.Nodes;
 
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>A pod as it will be made, by a workload or by itself.</summary>
+/// <summary>Represents the pod template of a workload, or a standalone pod.</summary>
 internal sealed record PodTemplate(KubeObject Owner, IReadOnlyDictionary<string, string> Labels, JsonNode Spec)
 {
     public IEnumerable<Container> Containers => Spec["containers"].Items().Select(json => new Container(this, json));
 
     public IEnumerable<JsonNode> Volumes => Spec["volumes"].Items();
 
-    /// <summary>The volumes by name, those that a StatefulSet claims for each pod among them.</summary>
+    /// <summary>Gets the volume names, including the volume claim templates of a StatefulSet.</summary>
     public IEnumerable<string> VolumeNames =>
         Volumes.Select(volume => volume.Text("name")!)
             .Concat(Owner.Spec!["volumeClaimTemplates"].Items().Select(claim => claim["metadata"].Text("name")!));
 
-    /// <summary>A StatefulSet adds the name of each pod to its labels.</summary>
+    /// <summary>Gets the labels of each pod. A StatefulSet adds the pod's name as a label.</summary>
     public IEnumerable<IReadOnlyDictionary<string, string>> LabelsOfEachPod => Owner.Kind != "StatefulSet"
         ? [Labels]
         : Enumerable.Range(0, Owner.Spec!["replicas"]!.GetValue<int>())
@@ -37,7 +37,7 @@ internal sealed record PodTemplate(KubeObject Owner, IReadOnlyDictionary<string,
     public override string ToString() => $"the pod of {Owner}";
 }
 
-/// <summary>A container of a pod.</summary>
+/// <summary>Represents a container in a pod.</summary>
 internal sealed record Container(PodTemplate Pod, JsonNode Json)
 {
     public string Name => Json.Text("name")!;

@@ -1,9 +1,9 @@
 namespace RedisLocking.Chart.Tests.Rendering;
 
-/// <summary>What a chart renders to, and what Kubernetes' schemas refuse of it.</summary>
+/// <summary>Represents the objects of a rendered chart and their schema validation errors.</summary>
 internal sealed record RenderedChart(IReadOnlyList<KubeObject> Objects, IReadOnlyList<string> SchemaErrors)
 {
-    /// <summary>Everything that runs: the pods of workloads, and the bare one of <c>helm test</c>.</summary>
+    /// <summary>Gets the pods of all workloads, and the standalone pod for <c>helm test</c>.</summary>
     public IEnumerable<PodTemplate> Pods => Objects.Select(PodTemplate.Of).OfType<PodTemplate>();
 
     public IEnumerable<KubeObject> Of(string kind) => Objects.Where(o => o.Kind == kind);

@@ -4,7 +4,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>What the start script of Redis does beside Redis.</summary>
+/// <summary>Tests the background work of the Redis startup script.</summary>
 public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
 {
     private const string HairpinWarning = "does not reach its own Service";
@@ -19,7 +19,7 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
         await Pods[0].StartAsync(Replicated, Patient);
         await UntilReadyAsync(Pods);
 
-        // The one child is the rest of the script. Redis has a child of its own for a moment, when it rewrites its file.
+        // The only child is the script's background process. Redis briefly forks another child when it rewrites its append-only file.
         var redis = (await ChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
         await UntilAsync(async () => await ChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which is no zombie");
         Pods[1].Redis.Log.ShouldNotContain("unmatched pid");
@@ -29,7 +29,7 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
     [Fact]
     public async Task A_pod_that_does_not_reach_its_own_Service_starts_with_one_other_pod_and_warns()
     {
-        // Without hairpin traffic, a request to the own Service gets no answer.
+        // Without hairpin traffic, a pod gets no response from its own Service.
         const string OwnService = "127.0.0.20";
         using var silent = new TcpListener(IPAddress.Parse(OwnService), Network.RedisPort);
         silent.Start();
@@ -44,7 +44,7 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
 
     private static string Eager(string text) => text.Replace("hairpin_interval=30", "hairpin_interval=0.2");
 
-    // The Sentinels must not fail over while pod 0 is late.
+    // The Sentinels must not fail over while pod 0 hasn't started.
     private static string Patient(string text) => text.Replace("down-after-milliseconds locks 5000", "down-after-milliseconds locks 600000");
 
     private static async Task<string[]> ChildrenAsync(string parent, string field) =>

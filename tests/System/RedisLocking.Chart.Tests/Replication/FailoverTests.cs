@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>The pod of the primary dies.</summary>
+/// <summary>Tests the failure of the primary's pod.</summary>
 public sealed class FailoverTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]

@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>All pods restart.</summary>
+/// <summary>Tests restarting all Redis pods.</summary>
 public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>Stands in for the network of a cluster: each pod has a loopback address, and Redis and Sentinel have free ports.</summary>
+/// <summary>Simulates a cluster network. Each pod has a loopback address, and Redis and Sentinel use free ports.</summary>
 internal sealed partial class LoopbackNetwork
 {
     public const string Name = "locks-redis-locking-redis";
@@ -12,10 +12,10 @@ internal sealed partial class LoopbackNetwork
 
     public int SentinelPort { get; } = LoopbackPort.Pick();
 
-    /// <summary>The address of the Service of each pod.</summary>
+    /// <summary>Gets or sets the address of each pod's Service.</summary>
     public IReadOnlyList<string> Addresses { get; set; } = ["127.0.0.10", "127.0.0.11", "127.0.0.12"];
 
-    /// <summary>A script that answers for the Services as <c>getent hosts</c> does.</summary>
+    /// <summary>Gets a script that resolves the Service names in place of <c>getent hosts</c>.</summary>
     public string Getent => $"""
         #!/bin/sh
         case $2 in

@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>The primary runs, but it and the other pods do not reach each other. A paused process stands in for the other side.</summary>
+/// <summary>Tests a network partition between the primary and the other pods, simulated by pausing one side.</summary>
 public sealed class PartitionTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]

@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>The primary restarts before the Sentinels have noticed.</summary>
+/// <summary>Tests a primary that restarts before the Sentinels detect its failure.</summary>
 public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]

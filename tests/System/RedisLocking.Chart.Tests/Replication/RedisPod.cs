@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>A pod of Redis whose containers are processes. Its commands, files and probes are the rendered ones, with other folders and addresses.</summary>
+/// <summary>Runs the containers of a Redis pod as processes, using the rendered commands, files and probes with local paths and addresses.</summary>
 internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork network, ImagePrograms image) : IAsyncDisposable
 {
     public const string Password = @"with a \ and a $dollar # and ' too";
@@ -15,7 +15,7 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 
     public string Address => network.Addresses[ordinal % network.Addresses.Count];
 
-    /// <summary>Whether each container has a process namespace of its own, in which it gets all orphans. Such a pod can only be killed.</summary>
+    /// <summary>Gets or sets whether each container has its own PID namespace, in which it adopts all orphans. Such a pod can only be killed.</summary>
     public bool HasNamespaces { get; set; }
 
     public string Volume => Path.Combine(folder, "volume");
@@ -28,9 +28,9 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 
     private string Files => Path.Combine(folder, "files");
 
-    /// <summary>Starts the containers that do not run.</summary>
-    /// <param name="chart">The chart that they come from.</param>
-    /// <param name="edit">Changes the text of each file.</param>
+    /// <summary>Starts the containers that aren't running.</summary>
+    /// <param name="chart">The rendered chart.</param>
+    /// <param name="edit">An optional function that changes the contents of each file.</param>
     public async Task StartAsync(RenderedChart chart, Func<string, string>? edit = null)
     {
         foreach (var directory in new[] { Volume, Files, Path.Combine(folder, "memory") })
@@ -54,10 +54,10 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         }
     }
 
-    /// <summary>Ends all containers at once, as the loss of the node does.</summary>
+    /// <summary>Kills all containers, which simulates a node failure.</summary>
     public Task KillAsync() => Task.WhenAll(_running.Values.Where(one => !one.Process.HasExited).Select(one => one.Process.KillAsync()));
 
-    /// <summary>Ends all containers as the kubelet does.</summary>
+    /// <summary>Stops all containers with SIGTERM, as the kubelet does.</summary>
     public async Task StopAsync()
     {
         await Command.RunAsync("sh", ["-c", $"kill -TERM {string.Join(' ', _running.Values.Select(one => one.Process.Id))}"]);

@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>The number of pods changes. tests/System/pods has the rolling update of a real StatefulSet.</summary>
+/// <summary>Tests changes to the number of Redis pods. tests/System/pods tests the rolling update of a real StatefulSet.</summary>
 public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]

@@ -5,11 +5,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>The base of tests that run the chart's three pods of Redis and its service as processes.</summary>
+/// <summary>Provides a base class for tests that run the chart's three Redis pods and its service as processes.</summary>
 [Trait("Category", "Kubernetes")]
 public abstract class RunningChart : IAsyncLifetime
 {
-    /// <summary>A Sentinel that got no processor time for 2 s does nothing for the next 30 s.</summary>
+    /// <summary>The timeout for conditions. It's long because a Sentinel that is starved of CPU for 2 seconds takes no action for the next 30.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-pods-").FullName;
@@ -47,7 +47,7 @@ public abstract class RunningChart : IAsyncLifetime
     private protected static Task UntilAsync(Func<Task<bool>> condition, string expectation) => Eventually.BecomesTrueAsync(
         async () =>
         {
-            // Each question starts a process.
+            // Each check starts a process, so poll slowly.
             await Task.Delay(200);
             return await condition();
         },
@@ -67,7 +67,7 @@ public abstract class RunningChart : IAsyncLifetime
     {
         await UntilLoggedAsync(pod.Redis, "Ready to accept connections");
 
-        // Each line of the log has the role after the process id: M for a primary, S for a replica.
+        // Each log line has the role after the process ID: M for a primary, and S for a replica.
         pod.Redis.Log.ShouldMatch(@"\d:S .* Ready to accept connections");
         await UntilReplicaAsync(pod);
     }
@@ -80,10 +80,10 @@ public abstract class RunningChart : IAsyncLifetime
         metrics: { enabled: false }
         """);
 
-    /// <summary>Starts all pods at once and the service, and stores a value and takes a lock. Pod 0 is the primary.</summary>
+    /// <summary>Starts all pods and the service, stores a value, and acquires a lock. Pod 0 is the primary.</summary>
     private protected async Task InstallAsync()
     {
-        // On a busy machine, pod 0 can start so late that the Sentinels fail over. So they are patient until it runs.
+        // On a busy machine, pod 0 can start so late that the Sentinels fail over. Use a long failure timeout until it's running.
         const string DownAfter = "down-after-milliseconds";
         var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data.SelectMany(file => file.Value.Split('\n')).Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
         await StartPodsAsync(text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"));
@@ -99,7 +99,7 @@ public abstract class RunningChart : IAsyncLifetime
 
     private protected Task KillPodsAsync() => Task.WhenAll(Pods.Select(pod => pod.KillAsync()));
 
-    /// <summary>Starts the service in place of the one that runs. The client keeps its leases.</summary>
+    /// <summary>Replaces the running service with a new one. The client keeps its leases.</summary>
     private protected async Task StartServiceAsync(RenderedChart chart)
     {
         await StopServiceAsync();

@@ -5,10 +5,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>A client of the service that follows its rules: it repeats a request that is answered 503.</summary>
+/// <summary>Calls the service and retries requests that return 503.</summary>
 internal sealed class ServiceClient : IDisposable
 {
-    // Longer than any test, so that a lease is missing only if Redis has lost it.
+    // The TTL is longer than any test, so a lease is missing only if Redis lost it.
     private static readonly object Terms = new { ttl = "10m" };
 
     private readonly HttpClient _http = new();
@@ -20,7 +20,7 @@ internal sealed class ServiceClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Takes one more lock. Each try asks for another name, because a try that failed may have left its grant behind.</summary>
+    /// <summary>Acquires another lock. Each attempt uses a new name, because a failed attempt might have left its lock held.</summary>
     public async Task TakeAsync() => (await RepeatAsync(TryTakeAsync)).ShouldBe(HttpStatusCode.Created);
 
     public async Task<HttpStatusCode> TryTakeAsync()
@@ -34,7 +34,7 @@ internal sealed class ServiceClient : IDisposable
 
     public Task<HttpStatusCode> TryRenewAsync() => SendAsync(HttpMethod.Put, $"v1/leases/{_grants[0].Lease}");
 
-    /// <summary>Stores one more value, and then takes a lock. The acknowledgement of the lock covers the value.</summary>
+    /// <summary>Stores another value and then acquires a lock. The replica acknowledgment of the lock also covers the value.</summary>
     public async Task StoreAndTakeAsync()
     {
         var key = "";
@@ -49,7 +49,7 @@ internal sealed class ServiceClient : IDisposable
         await TakeAsync();
     }
 
-    /// <summary>Every lease can be renewed and keeps others out, every value is there, and the next token is the greatest.</summary>
+    /// <summary>Asserts that every lease is renewable and still exclusive, every value exists, and fencing tokens keep increasing.</summary>
     public async Task ShouldHaveLostNothingAsync()
     {
         _grants.ShouldNotBeEmpty();

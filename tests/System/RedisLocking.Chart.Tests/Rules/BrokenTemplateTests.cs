@@ -3,20 +3,20 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>The rules bite: a template with one mistake in it is caught, and by the rule that is about it.</summary>
+/// <summary>Tests the chart rules by introducing one error into a template and checking that the matching rule detects it.</summary>
 public sealed class BrokenTemplateTests(ChartTools tools)
 {
-    /// <summary>The template, what stands there, the mistake, and what is said of it.</summary>
+    /// <summary>Gets the cases: the template, the original text, its faulty replacement, and the expected violation.</summary>
     public static TheoryData<string, string, string, string> Mistakes => new()
     {
-        // the five that must be caught
+        // The most important errors.
         { "server/service.yaml", "  selector:\n    {{- include \"redis-locking.selectorLabels\" $component | nindent 4 }}", "  selector: { app.kubernetes.io/component: sever }", "Service locks-redis-locking selects 0 kinds of pods" },
         { "server/deployment.yaml", "          imagePullPolicy:", "          imagePolicy:", "must NOT have additional properties {\"additionalProperty\":\"imagePolicy\"}" },
         { "redis/stateful-set.yaml", "        - name: run\n          emptyDir:", "        - name: ran\n          emptyDir:", "mounts the volume run, which does not exist" },
         { "server/deployment.yaml", "path: /readyz", "path: /ready", "asks for /ready, which the service does not answer" },
         { "redis/_connection.tpl", "default (include \"redis-locking.redis.fullname\" .)", "default \"redis-secret\"", "asks for the Secret and key redis-secret/redis-password, which does not exist" },
 
-        // and one for each rule that these do not touch
+        // One error for each remaining rule.
         { "server/deployment.yaml", "  replicas: {{ .Values.replicas }}", "  replicas: 1.5", "must be integer" },
         { "server/deployment.yaml", "              containerPort: 8080", "              containerPort: \"8080\"", "/spec/template/spec/containers/0/ports/0/containerPort must be number" },
         { "server/deployment.yaml", "    matchLabels:\n      {{- include \"redis-locking.selectorLabels\" $component | nindent 6 }}\n  template", "    matchLabels:\n      app.kubernetes.io/version: x\n  template", "Deployment locks-redis-locking does not select its own pods" },

@@ -2,12 +2,12 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Everything that is asked of a rendered chart: Kubernetes' schemas, and what they cannot see.</summary>
+/// <summary>Validates a rendered chart against the Kubernetes schemas and additional consistency rules.</summary>
 internal static class ChartRules
 {
-    /// <summary>What is wrong, in sentences.</summary>
+    /// <summary>Returns a description of each violation.</summary>
     /// <param name="chart">The rendered chart.</param>
-    /// <param name="existing">The keys of Secrets that are there before the chart is, as <c>secret/key</c>.</param>
+    /// <param name="existing">The keys of Secrets that exist before the installation, as <c>secret/key</c>.</param>
     public static IReadOnlyList<string> FindViolations(RenderedChart chart, params IReadOnlyCollection<string> existing) =>
     [
         .. chart.SchemaErrors,

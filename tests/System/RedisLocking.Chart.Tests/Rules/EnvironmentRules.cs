@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Every variable is said once, expands only what stands above it, and holds no password itself.</summary>
+/// <summary>Checks that each environment variable is set once, refers only to previous variables, and contains no literal password.</summary>
 internal static partial class EnvironmentRules
 {
     public static IEnumerable<string> Find(RenderedChart chart) => chart.Pods.SelectMany(pod => pod.Containers).SelectMany(Find);

@@ -3,10 +3,12 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Where there are network policies they are about every pod, say both directions, and let the service and the replicas reach every port of Redis.</summary>
+/// <summary>
+/// Checks that network policies, if present, cover every workload in both directions and let the service and replicas reach all Redis ports.
+/// </summary>
 internal static class NetworkRules
 {
-    // The alias, where a parent chart has this one several times.
+    // This label distinguishes the aliases when a parent chart includes this chart multiple times.
     private const string Installation = "app.kubernetes.io/name";
 
     public static IEnumerable<string> Find(RenderedChart chart)

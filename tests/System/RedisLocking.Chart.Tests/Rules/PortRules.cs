@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>A port that somebody is sent to is open in the container behind it.</summary>
+/// <summary>Checks that every referenced port is open in the target container, and that no pod opens a port twice.</summary>
 internal static class PortRules
 {
     public static IEnumerable<string> Find(RenderedChart chart) =>

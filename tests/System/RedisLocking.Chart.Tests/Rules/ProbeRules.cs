@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Each long-running container has probes, at a port that it opens and on a path that the service answers.</summary>
+/// <summary>Checks that each long-running container has probes that use an open port and a path that the service handles.</summary>
 internal static class ProbeRules
 {
     private static readonly Dictionary<string, string[]> Paths = new()

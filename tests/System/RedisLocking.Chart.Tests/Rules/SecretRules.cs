@@ -4,7 +4,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Every Secret and key that is asked for exists, and what is in one stands nowhere else.</summary>
+/// <summary>Checks that every referenced Secret key exists, and that no secret value appears in another object.</summary>
 internal static class SecretRules
 {
     public static IEnumerable<string> Find(RenderedChart chart, IReadOnlyCollection<string> existing) =>
@@ -17,7 +17,7 @@ internal static class SecretRules
             .Select(reference => $"{reference.Pod} asks for the Secret and key {reference.Key}, which does not exist");
     }
 
-    /// <summary>A Secret that the values name is used.</summary>
+    /// <summary>Reports Secret keys that the values specify but no pod uses.</summary>
     private static IEnumerable<string> Unasked(RenderedChart chart, IReadOnlyCollection<string> existing) =>
         existing.Except(References(chart).Select(reference => reference.Key)).Select(key => $"nobody asks for {key}, which the values name");
 
@@ -38,7 +38,7 @@ internal static class SecretRules
                 yield return (pod, $"{reference.Text("name")}/{reference.Text("key")}");
             foreach (var secret in pod.Volumes.Select(volume => volume["secret"]).OfType<JsonNode>())
             {
-                // One that names no keys would mount them all, the plain key of an administrator among them.
+                // A volume without a key list would mount all keys, including the administrator's plain-text key.
                 foreach (var item in secret["items"].Items().Select(item => item.Text("key")).DefaultIfEmpty("(all keys)"))
                     yield return (pod, $"{secret.Text("secretName")}/{item}");
             }

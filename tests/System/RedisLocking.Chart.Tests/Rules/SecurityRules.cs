@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>What Kubernetes' "restricted" standard asks of a pod, and a little more.</summary>
+/// <summary>Checks the Kubernetes "restricted" Pod Security Standard and some additional requirements.</summary>
 internal static class SecurityRules
 {
     private static readonly (string What, Func<Container, bool> Holds)[] Rules =

@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Whatever selects finds what it is meant for, and nothing else.</summary>
+/// <summary>Checks that each selector matches exactly the intended objects.</summary>
 internal static class SelectorRules
 {
     public static IEnumerable<string> Find(RenderedChart chart) =>
@@ -32,7 +32,7 @@ internal static class SelectorRules
             .Select(s => $"{s.Owner} selects {chart.Selected(s.Selector).Count()} kinds of pods, and not one");
     }
 
-    /// <summary>A peer of the chart's own, which a user did not write, is one of its pods.</summary>
+    /// <summary>Checks that each network peer that the chart generates matches one of its pods.</summary>
     private static IEnumerable<string> Peers(RenderedChart chart) =>
         from policy in chart.Of("NetworkPolicy")
         from rule in policy.Spec!["ingress"].Items().Concat(policy.Spec["egress"].Items())

@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Every mount has its volume, every volume its mount, and the ConfigMap behind it exists.</summary>
+/// <summary>Checks that every mount has a volume, every volume is mounted, and referenced ConfigMaps exist.</summary>
 internal static class VolumeRules
 {
     public static IEnumerable<string> Find(RenderedChart chart)

@@ -5,7 +5,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>Each shape of the store becomes the connection string that the service understands, and the ports that it needs are open.</summary>
+/// <summary>Tests the connection string and the egress ports for each store topology.</summary>
 public sealed class ConnectionTests(ChartTools tools)
 {
     private const string Node = "locks-redis-locking-redis-node";

@@ -2,13 +2,13 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>The environment of a container, as the kubelet would make it.</summary>
+/// <summary>Resolves a container's environment variables as the kubelet does.</summary>
 internal static class ContainerEnvironment
 {
-    /// <summary>Reads it.</summary>
-    /// <param name="chart">Where its Secrets are.</param>
-    /// <param name="container">Whose it is.</param>
-    /// <param name="existing">What Secrets hold that are there before the chart is, by <c>secret/key</c>.</param>
+    /// <summary>Returns the resolved variables.</summary>
+    /// <param name="chart">The chart that contains the Secrets.</param>
+    /// <param name="container">The container.</param>
+    /// <param name="existing">The values of Secrets that exist before the installation, keyed by <c>secret/key</c>.</param>
     public static Dictionary<string, string> Read(RenderedChart chart, Container container, IReadOnlyDictionary<string, string> existing)
     {
         var environment = new Dictionary<string, string>();

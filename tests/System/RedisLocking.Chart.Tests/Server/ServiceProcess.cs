@@ -5,10 +5,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>The lock service as the process that the image runs, with an environment of the chart's.</summary>
+/// <summary>Runs the lock service as a process, as the container image does.</summary>
 internal sealed partial class ServiceProcess : IAsyncDisposable
 {
-    // It takes the shell's place, and the watchdog ends it when these tests are gone.
+    // The service replaces the shell, and a watchdog kills it when the test process exits.
     private const string Launcher =
         """test="$1"; shift; (while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
@@ -21,8 +21,8 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
 
     public Uri Address { get; private set; } = null!;
 
-    /// <summary>Starts it at a free port; it listens when this returns.</summary>
-    /// <exception cref="InvalidOperationException">It refused to start; the message says what it said.</exception>
+    /// <summary>Starts the service on a free port and waits until it's listening.</summary>
+    /// <exception cref="InvalidOperationException">The service failed to start. The message includes its output.</exception>
     public static async Task<ServiceProcess> StartAsync(IReadOnlyDictionary<string, string> environment)
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", Launcher, "sh", $"{Environment.ProcessId}", "dotnet", Service])
@@ -39,7 +39,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         return service;
     }
 
-    /// <summary>Runs the same program with the argument <c>healthcheck</c>, as the image's own check does.</summary>
+    /// <summary>Runs the service with the <c>healthcheck</c> argument, as the image's health check does.</summary>
     public static async Task<int> CheckHealthAsync(int port) =>
         (await Command.RunAsync("dotnet", [Service, "healthcheck"], WithDeadProxy(new() { ["ASPNETCORE_HTTP_PORTS"] = $"{port}" }))).ExitCode;
 
@@ -57,7 +57,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    /// <summary>Where it serves requests, which is not where it serves its metrics.</summary>
+    /// <summary>Reads the API address from the log, skipping the metrics port.</summary>
     private async Task<Uri> ReadAddressAsync(string? metricsPort)
     {
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
@@ -70,7 +70,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         throw new InvalidOperationException($"The service has ended.\n{string.Join('\n', _log)}\n{await _process.StandardError.ReadToEndAsync()}");
     }
 
-    // A pipe that nobody reads would stop the service when it is full.
+    // The service would block if its output pipes filled up.
     private Task DrainAsync() => Task.WhenAll(_process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), _process.StandardError.BaseStream.CopyToAsync(Stream.Null));
 
     [GeneratedRegex(@"Now listening on: http://\S+:(\d+)")]

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>The service starts with what the chart gives it. tests/System/pods runs the default installation.</summary>
+/// <summary>Tests that the service starts with the chart's settings. tests/System/pods tests the default installation.</summary>
 public sealed class ServiceTests(ChartTools tools) : IDisposable
 {
     private readonly string _mounts = Directory.CreateTempSubdirectory("redis-locking-mounts-").FullName;
@@ -53,7 +53,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
               hosts: ["127.0.0.1:{{redis.Port}}"]
               tls: { enabled: true, serverName: localhost, caSecret: ca }
             """);
-        // A mounted Secret is a link to a link.
+        // Kubernetes mounts a Secret through symbolic links.
         Directory.CreateDirectory(Path.Combine(_mounts, "redis-ca", "..data"));
         await File.WriteAllTextAsync(Path.Combine(_mounts, "redis-ca", "..data", "ca.crt"), redis.Certificate.ExportCertificatePem());
         File.CreateSymbolicLink(Path.Combine(_mounts, "redis-ca", "ca.crt"), Path.Combine("..data", "ca.crt"));
@@ -93,7 +93,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
         return await tools.Image.RunAsync(command, ServiceProcess.WithDeadProxy(environment));
     }
 
-    /// <summary>Its mounts are folders of this test; what else is elsewhere the caller replaces.</summary>
+    /// <summary>Starts the service with a temporary directory for its mounts, and applies <paramref name="elsewhere"/> to each variable.</summary>
     private async Task<ServiceProcess> StartAsync(RenderedChart chart, IEnumerable<string> existingSecrets, Func<string, string> elsewhere)
     {
         var container = Server(chart);

@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>The chart sets nothing that the service does not know: a name with a mistake in it would be a setting that does nothing.</summary>
+/// <summary>Tests that the service defines every setting that the chart sets, because a misspelled setting would have no effect.</summary>
 public sealed class SettingTests(ChartTools tools)
 {
     private static readonly Dictionary<string, Type[]> Sections = new()

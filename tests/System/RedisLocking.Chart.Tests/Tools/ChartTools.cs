@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Tools;
 
-/// <summary>Helm, and what knows Kubernetes' schemas: installed when they are missing (install.sh), and shared by all tests.</summary>
+/// <summary>Provides Helm and the Kubernetes schema validator to all tests. install.sh installs them if they're missing.</summary>
 public sealed class ChartTools : IAsyncLifetime
 {
     private readonly string _homes = Directory.CreateTempSubdirectory("redis-locking-helm-").FullName;
@@ -31,7 +31,7 @@ public sealed class ChartTools : IAsyncLifetime
         Directory.Delete(_homes, recursive: true);
     }
 
-    /// <summary>Runs Helm, which knows no cluster but the one that a kubeconfig names. tests/run.sh kubernetes brings its own Helm.</summary>
+    /// <summary>Runs Helm without a cluster, unless a kubeconfig is specified. <c>tests/run.sh kubernetes</c> supplies its own Helm.</summary>
     internal Task<CommandResult> HelmAsync(IEnumerable<string> arguments, string? kubeconfig = null) =>
         Command.RunAsync(Environment.GetEnvironmentVariable("CHART_TESTS_HELM") ?? Path.Combine(_folder!, "helm"), arguments, new Dictionary<string, string>
         {
@@ -41,13 +41,13 @@ public sealed class ChartTools : IAsyncLifetime
             ["KUBECONFIG"] = kubeconfig ?? Path.Combine(_homes, "no-cluster"),
         });
 
-    /// <summary>Renders a chart, this repository's unless another folder is given, as <c>helm install locks</c> would in the namespace shop.</summary>
+    /// <summary>Renders a chart in the <c>shop</c> namespace, as <c>helm install</c> would. The default is this repository's chart.</summary>
     internal async Task<CommandResult> TryRenderAsync(string values, string? chart = null, string release = "locks") =>
         await HelmAsync(["template", release, chart ?? RepositoryFolder.Chart, "--namespace", "shop", "--values", await FileAsync(values)]);
 
     internal async Task<RenderedChart> RenderAsync(string values = "", string? chart = null, string release = "locks") => await ReadAsync(await TryRenderAsync(values, chart, release));
 
-    /// <summary>Renders the chart as <c>helm upgrade locks</c> would where a cluster has it installed.</summary>
+    /// <summary>Renders the chart as <c>helm upgrade</c> would in a cluster where it's installed.</summary>
     internal async Task<RenderedChart> RenderUpgradeAsync(string values, string kubeconfig, string release = "locks") => await ReadAsync(await HelmAsync(
         [
             "template", release, RepositoryFolder.Chart, "--namespace", "shop", "--values", await FileAsync(values),

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace RedisLocking.Chart.Tests.Tools;
 
-/// <summary>One run of a program, to its end.</summary>
+/// <summary>Runs a program to completion.</summary>
 internal static class Command
 {
-    // Nearly all take a fraction of a second; the first installation of the tools downloads them.
+    // Most commands take less than a second, but the first tool installation downloads files.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     public static async Task<CommandResult> RunAsync(string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment = null)
@@ -30,5 +30,5 @@ internal static class Command
     }
 }
 
-/// <summary>How a program ended, and what it said.</summary>
+/// <summary>Represents the exit code and output of a program.</summary>
 internal sealed record CommandResult(int ExitCode, string Output, string Errors);

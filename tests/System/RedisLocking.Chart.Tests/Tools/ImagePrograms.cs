@@ -1,8 +1,6 @@
 namespace RedisLocking.Chart.Tests.Tools;
 
-/// <summary>
-/// The programs that the Alpine images of Redis and curl have: those of BusyBox, and their own. The chart's scripts and probes find no others.
-/// </summary>
+/// <summary>Provides only the programs that the Alpine images of Redis and curl contain, so that the chart's scripts and probes can't use others.</summary>
 internal sealed class ImagePrograms
 {
     private const string Install = """
@@ -16,7 +14,7 @@ internal sealed class ImagePrograms
 
     private ImagePrograms(string folder) => Folder = folder;
 
-    /// <summary>The only folder in the PATH of a container.</summary>
+    /// <summary>Gets the only directory on a container's PATH.</summary>
     public string Folder { get; }
 
     public static async Task<ImagePrograms> InstallAsync(string folder)
@@ -25,7 +23,7 @@ internal sealed class ImagePrograms
         return installed.ExitCode == 0 ? new(folder) : throw new InvalidOperationException($"The programs of the images are missing:\n{installed.Errors}");
     }
 
-    /// <summary>Runs the command of a container or of a probe to its end.</summary>
+    /// <summary>Runs the command of a container or probe to completion.</summary>
     public Task<CommandResult> RunAsync(IReadOnlyList<string> command, IReadOnlyDictionary<string, string> environment) =>
         Command.RunAsync(Path.Combine(Folder, command[0]), command.Skip(1), new Dictionary<string, string>(environment) { ["PATH"] = Folder });
 }

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Tools;
 
-/// <summary>validate.mjs, which reads objects as Kubernetes would and says what it would refuse. One process serves all tests.</summary>
+/// <summary>Runs validate.mjs, which validates objects against the Kubernetes schemas. All tests share one process.</summary>
 internal sealed class SchemaValidator : IAsyncDisposable
 {
     private readonly Process _process;
@@ -39,7 +39,7 @@ internal sealed class SchemaValidator : IAsyncDisposable
         }
     }
 
-    /// <summary>It ends with its input.</summary>
+    /// <summary>Closes the validator's standard input, which makes it exit.</summary>
     public async ValueTask DisposeAsync()
     {
         _process.StandardInput.Close();

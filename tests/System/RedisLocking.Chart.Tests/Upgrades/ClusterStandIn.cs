@@ -7,7 +7,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Upgrades;
 
-/// <summary>As much of a cluster as a server-side dry run of Helm asks for: which kinds there are, and the Secrets and Services of an installation.</summary>
+/// <summary>Simulates the part of the Kubernetes API that a server-side Helm dry run uses: discovery, and an installation's Secrets and Services.</summary>
 internal sealed class ClusterStandIn : IAsyncDisposable
 {
     private static readonly Dictionary<string, string[]> KindsByGroup = new()
@@ -27,7 +27,7 @@ internal sealed class ClusterStandIn : IAsyncDisposable
         _objects = installed.Of("Secret").Concat(installed.Of("Service")).ToDictionary(one => $"api/v1/namespaces/shop/{one.Kind.ToLowerInvariant()}s/{one.Name}", one => one.Json);
     }
 
-    /// <summary>The file that tells Helm where this is.</summary>
+    /// <summary>Gets the path of a kubeconfig file for this cluster.</summary>
     public string Kubeconfig { get; } = Path.GetTempFileName();
 
     public static async Task<ClusterStandIn> StartAsync(RenderedChart installed)
@@ -64,7 +64,7 @@ internal sealed class ClusterStandIn : IAsyncDisposable
             answer ?? new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Failure", ["reason"] = "NotFound", ["code"] = 404 });
     }
 
-    /// <summary>What a cluster says of itself: its version, and which kinds it knows.</summary>
+    /// <summary>Returns the response to a version or discovery request, or null for another path.</summary>
     private static JsonObject? Describe(string path)
     {
         var group = path[(path.IndexOf('/') + 1)..];

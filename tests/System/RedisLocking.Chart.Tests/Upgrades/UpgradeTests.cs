@@ -6,7 +6,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Upgrades;
 
-/// <summary>What an upgrade keeps, and what it restarts.</summary>
+/// <summary>Tests what an upgrade preserves and what it restarts.</summary>
 public sealed class UpgradeTests(ChartTools tools)
 {
     private const string Redis = "locks-redis-locking-redis", Keys = "locks-redis-locking-api-keys";

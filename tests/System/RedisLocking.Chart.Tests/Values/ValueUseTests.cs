@@ -6,13 +6,13 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Values;
 
-/// <summary>No value does nothing, and none is left untried.</summary>
+/// <summary>Tests that every chart value has an effect and is covered by a test installation.</summary>
 public sealed partial class ValueUseTests(ChartTools tools)
 {
     private static readonly Dictionary<string, JsonObject> Installations =
         Installation.All.ToDictionary(one => one.Key, one => ValuesFile.Read(one.Value.Values));
 
-    /// <summary>The confirmation has an effect only in a cluster, where tests/run.sh kubernetes tries it.</summary>
+    /// <summary>The value paths to check. confirmUpgrade has an effect only in a cluster, so <c>tests/run.sh kubernetes</c> tests it.</summary>
     private static readonly string[] Paths = [.. ValuesFile.Defaults.Keys.Except(["confirmUpgrade"])];
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed partial class ValueUseTests(ChartTools tools)
         idle.ShouldBeEmpty();
     }
 
-    /// <summary>What is rendered, but for what is generated anew each time; or what is said against it.</summary>
+    /// <summary>Returns the rendered output without its randomly generated parts, followed by any errors.</summary>
     private async Task<string> RenderAsync(JsonObject values)
     {
         var result = await tools.TryRenderAsync(values.ToJsonString());

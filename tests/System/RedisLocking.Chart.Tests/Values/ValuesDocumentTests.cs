@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Chart.Tests.Values;
 
-/// <summary>The chart's README has every value, with its default.</summary>
+/// <summary>Tests that the chart's README lists every value with its default.</summary>
 public sealed partial class ValuesDocumentTests
 {
     [Fact]

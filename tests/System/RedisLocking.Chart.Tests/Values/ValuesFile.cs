@@ -5,24 +5,24 @@ using YamlDotNet.Serialization;
 
 namespace RedisLocking.Chart.Tests.Values;
 
-/// <summary>Values, by the path of each: <c>redis.image.tag</c>.</summary>
+/// <summary>Reads chart values by path, such as <c>redis.image.tag</c>.</summary>
 internal static class ValuesFile
 {
     private static readonly IDeserializer Yaml = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
     private static readonly ISerializer Json = new SerializerBuilder().JsonCompatible().Build();
     private static readonly JsonSerializerOptions AsWritten = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>The chart's own: path, and default as JSON.</summary>
+    /// <summary>Gets the chart's default values as JSON, keyed by path.</summary>
     public static IReadOnlyDictionary<string, string> Defaults { get; } =
         Leaves(Read(File.ReadAllText(RepositoryFolder.InChart("values.yaml"))), "").ToDictionary(leaf => leaf.Path, leaf => leaf.Value);
 
     public static JsonObject Read(string yaml) =>
         Yaml.Deserialize<object?>(yaml) is { } values ? JsonNode.Parse(Json.Serialize(values))!.AsObject() : [];
 
-    /// <summary>Whether values say one of their own.</summary>
+    /// <summary>Returns whether the values contain a path.</summary>
     public static bool Says(JsonObject values, string path) => Parent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
 
-    /// <summary>The same values, and the default of one.</summary>
+    /// <summary>Returns a copy of the values without the specified path.</summary>
     public static JsonObject Without(JsonObject values, string path)
     {
         var copy = values.DeepClone().AsObject();

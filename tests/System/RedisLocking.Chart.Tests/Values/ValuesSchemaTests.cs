@@ -2,10 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace RedisLocking.Chart.Tests.Values;
 
-/// <summary>values.schema.json knows every value, and lets nothing pass that it does not know.</summary>
+/// <summary>Tests that values.schema.json rejects unknown properties and has no unused definitions.</summary>
 public sealed class ValuesSchemaTests
 {
-    /// <summary>What Kubernetes reads and checks, and parent charts give to all of their parts.</summary>
+    /// <summary>The objects that allow any property, because Kubernetes validates them or a parent chart passes them to all subcharts.</summary>
     private static readonly string[] Open =
     [
         "$.properties.global",

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>What cannot be done is said in one line on standard error, and by the exit code.</summary>
+/// <summary>Tests that errors are reported as one line on standard error and through the exit code.</summary>
 public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Theory]
@@ -111,7 +111,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     {
         await using var locked = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
-        // Longer than the client takes to connect at most (5 s): before that, nobody knows why there is no connection yet.
+        // The timeout must exceed the client's connect timeout of 5 seconds, because the cause of the failure is unknown until then.
         var ended = await Redislock.RunAsync(redis.Server, "run", "--redis", locked.Endpoint, "--timeout", "15s", "--key", "k", "--", "true");
 
         ended.ExitCode.ShouldBe(69);

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>The completions, in a real bash.</summary>
+/// <summary>Tests the shell completions in bash.</summary>
 public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Theory]

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>acquire, renew and release: a lease that no process has.</summary>
+/// <summary>Tests the <c>acquire</c>, <c>renew</c> and <c>release</c> commands.</summary>
 public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]

@@ -16,7 +16,7 @@ public sealed class InterruptionTests
         interruption.ExitCode.ShouldBe(143);
     }
 
-    // The system hands a signal over on a thread of its own: it can arrive when the command that it was for has ended.
+    // Signals are delivered on a separate thread, so one can arrive after the command has completed.
     [Fact]
     public void Interrupt_ACommandThatHasEnded_DoesNothing()
     {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>list, watch and break.</summary>
+/// <summary>Tests the <c>list</c>, <c>watch</c> and <c>break</c> commands.</summary>
 public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
@@ -61,7 +61,7 @@ public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<Redis
 
         (await watch.EndAsync()).ExitCode.ShouldBe(130);
 
-        // What is there when it first looks is no event; it looks once it is connected, which nobody sees from here.
+        // Locks that exist at the first poll produce no event. The time of that poll is unknown, so repeat the action until an event arrives.
         async Task<JsonDocument> UntilAsync(string type, Func<Task> act)
         {
             var line = watch.NextLineAsync();
@@ -75,7 +75,7 @@ public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<Redis
             while (!line.IsCompleted);
             var told = JsonDocument.Parse(await line);
 
-            // That which was there at the first look has been deleted here.
+            // This event is for a lock that existed at the first poll and was then deleted by the loop above.
             if (type == "granted" && told.RootElement.GetProperty("type").GetString() == "ended")
             {
                 told.Dispose();

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>Requests to the lock service follow the usual variables for proxies, as docs/cli.md says.</summary>
+/// <summary>Tests that requests to the lock service honor the standard proxy variables, as documented in docs/cli.md.</summary>
 public sealed class ProxyVariableTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>On a terminal, which util-linux' <c>script</c> plays.</summary>
+/// <summary>Tests the output on a terminal, which is simulated by <c>script</c> from util-linux.</summary>
 public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]

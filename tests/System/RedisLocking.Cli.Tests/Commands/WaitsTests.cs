@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary><c>redislock waits</c>.</summary>
+/// <summary>Tests <c>redislock waits</c>.</summary>
 public sealed class WaitsTests
 {
     [Theory]

@@ -1,9 +1,9 @@
 namespace RedisLocking.Cli.Tests.Docs;
 
-/// <summary>A document of this repository.</summary>
+/// <summary>Reads parts of a Markdown document.</summary>
 internal static class Document
 {
-    /// <summary>What stands under a heading of the second rank, up to the next.</summary>
+    /// <summary>Returns a level 2 section, up to the next level 2 heading.</summary>
     public static string Section(string document, string heading)
     {
         var start = document.IndexOf($"\n## {heading}\n", StringComparison.Ordinal);
@@ -14,7 +14,7 @@ internal static class Document
 
     public static IEnumerable<string> Headings(string document) => document.Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal)).Select(line => line[3..]);
 
-    /// <summary>The code blocks of a language.</summary>
+    /// <summary>Returns the code blocks in a language.</summary>
     public static IEnumerable<string> Code(string document, string language) =>
         document.Split($"```{language}\n").Skip(1).Select(rest => rest[..rest.IndexOf("```", StringComparison.Ordinal)]);
 }

@@ -3,7 +3,7 @@ using RedisLocking.Cli.Commands;
 
 namespace RedisLocking.Cli.Tests.Docs;
 
-/// <summary>A command line that a document shows.</summary>
+/// <summary>Asserts that an example command line from the docs can be parsed.</summary>
 internal static class Example
 {
     public static void ShouldBeReadable(RootCommand root, string line)

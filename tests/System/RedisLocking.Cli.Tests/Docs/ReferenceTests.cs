@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Docs;
 
-/// <summary>docs/cli.md and the command tree say the same.</summary>
+/// <summary>Tests that docs/cli.md matches the command tree.</summary>
 public sealed partial class ReferenceTests
 {
     private static readonly string Page = RepositoryRoot.Read("docs/cli.md");

@@ -5,7 +5,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace RedisLocking.Cli.Tests.Docs;
 
-/// <summary>The cron line and CronJob of docs/cli.md work as they are written.</summary>
+/// <summary>Tests the crontab and CronJob examples in docs/cli.md.</summary>
 public sealed class ScheduleTests
 {
     private static readonly string Page = RepositoryRoot.Read("docs/cli.md");
@@ -22,7 +22,7 @@ public sealed class ScheduleTests
         Example.ShouldBeReadable(Root, words[8..], "the cron line");
         words[Array.IndexOf(words, "--cron") + 1].ShouldBe(string.Join(' ', words[..5]));
 
-        // cron takes the first percent sign for the end of the command.
+        // cron treats the first percent sign as the end of the command.
         words.ShouldAllBe(word => !word.Contains('%'));
     }
 

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Docs;
 
-/// <summary>The script of docs/cli.md does not go on without its lock.</summary>
+/// <summary>Tests that the script in docs/cli.md stops if it can't acquire its lock.</summary>
 public sealed class ScriptTests
 {
     [Fact]

@@ -4,12 +4,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
-/// <summary>The user runs the commands that doctor advises, as they are printed, and then has all rights.</summary>
+/// <summary>Tests that running the commands that <c>doctor</c> recommends, exactly as printed, grants all required permissions.</summary>
 public sealed partial class AdviceTests
 {
     private const string Login = ",user=app,password=secret";
 
-    // It is shorter than the client's default for an attempt to connect.
+    // This timeout is shorter than the client's default connect timeout.
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
 
     [Theory]

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
-/// <summary>The output and the exit codes of the tool as a process.</summary>
+/// <summary>Tests the output and exit codes of <c>redislock doctor</c>.</summary>
 public sealed partial class DoctorCommandTests
 {
     [Fact]
@@ -46,7 +46,7 @@ public sealed partial class DoctorCommandTests
     [Fact]
     public async Task After_an_interruption_no_key_is_left()
     {
-        // Without PUBLISH, the tool waits for the message of a hand-off until its timeout.
+        // Without PUBLISH, the tool waits for a handoff message until it times out.
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["allkeys", "allchannels", "allcommands", "-publish"]);
         await using var doctor = Redislock.Start(redis.Server, "doctor");
@@ -60,7 +60,7 @@ public sealed partial class DoctorCommandTests
 
     private static IEnumerable<string> Fields(JsonElement element) => element.EnumerateObject().Select(field => field.Name);
 
-    // The words in the first cell of a row.
+    // Matches the check IDs in the first cell of a table row.
     [GeneratedRegex(@"(?<=^\| [^|\n]*`)[a-z-]+(?=`)", RegexOptions.Multiline)]
     private static partial Regex DocumentedId();
 }

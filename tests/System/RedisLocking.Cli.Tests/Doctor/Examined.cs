@@ -4,13 +4,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
-/// <summary>Runs the examination in this process, which costs less than a start of the tool.</summary>
+/// <summary>Runs the doctor's checks in this process, which is cheaper than starting the tool.</summary>
 internal static class Examined
 {
-    /// <summary>The checks whose outcome depends on the speed of this machine.</summary>
+    /// <summary>The checks whose results depend on the speed of this machine.</summary>
     private static readonly string[] Timed = ["latency", "replica-acks"];
 
-    /// <summary>A timeout for tests that must wait until it has passed.</summary>
+    /// <summary>A short timeout, for tests that wait for it to elapse.</summary>
     public static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
 
     public static readonly RedisServerOptions Safe = new() { AppendOnly = true };
@@ -21,7 +21,7 @@ internal static class Examined
         return await examination.RunAsync(CancellationToken.None);
     }
 
-    /// <summary>Returns why the examination has ended with exit code 69.</summary>
+    /// <summary>Asserts that the examination fails with exit code 69, and returns the message.</summary>
     public static async Task<string> UnavailableAsync(string redis, TimeSpan? timeout = null)
     {
         var failure = await Should.ThrowAsync<FailedException>(RunAsync(redis, timeout));
@@ -34,7 +34,7 @@ internal static class Examined
 
     public static Check Check(this Diagnosis diagnosis, string id) => diagnosis.Checks.Single(check => check.Id == id);
 
-    /// <summary>All other checks must be ok, or skipped because they do not apply.</summary>
+    /// <summary>Asserts that all other checks passed or were skipped. Timing-dependent checks can also produce warnings.</summary>
     public static void ShouldHaveOnly(this Diagnosis diagnosis, params (string Id, Status Status)[] expected) =>
         diagnosis.Checks.Where(check => check.Status > (Timed.Contains(check.Id) ? Status.Warning : Status.Ok)).Select(check => (check.Id, check.Status))
             .ShouldBe(expected, DiagnosisText.Lines(diagnosis));

@@ -81,7 +81,7 @@ public sealed class OneServerTests
             await interruption.CancelAsync();
             await ((Task)running).WithPatience().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-            // The first script may be one of the survey, which writes nothing and so has no cleanup.
+            // The first script might be part of the read-only survey, which needs no cleanup.
             examination.Cleaned?.ShouldBe(Verdict.Ok("No key of this run is left."));
         }));
 

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
-/// <summary>Behind a proxy with the rules of managed services.</summary>
+/// <summary>Tests <c>doctor</c> through a proxy that simulates managed Redis services.</summary>
 public sealed class VendorTests
 {
     [Fact]

@@ -3,7 +3,10 @@ using RedisLocking.Cli.Doctor;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
-/// <summary>What the answers of a server mean. Fields with a colon are from INFO, and those with an equals sign from CONFIG.</summary>
+/// <summary>
+/// Tests how server replies map to check results. In the test data, fields with a colon come from INFO, and fields with an equals sign from
+/// CONFIG.
+/// </summary>
 public sealed class VerdictTests
 {
     [Theory]

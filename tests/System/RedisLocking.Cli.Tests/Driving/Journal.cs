@@ -1,17 +1,17 @@
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>A file that several commands write lines to.</summary>
+/// <summary>Represents a temporary file to which multiple commands append lines.</summary>
 internal sealed class Journal : IDisposable
 {
     private readonly string _path = Path.GetTempFileName();
 
-    /// <summary>A command that says when it begins and when it ends, with a pause in between.</summary>
+    /// <summary>Returns a command that logs its start, sleeps, and logs its completion.</summary>
     public string[] Command(string who, string pause = "0.2") =>
         ["sh", "-c", $"echo begin {who} >> {_path}; sleep {pause}; echo end {who} >> {_path}"];
 
     public IReadOnlyList<string> Lines => File.ReadAllLines(_path);
 
-    /// <summary>Every command ended before the next one began.</summary>
+    /// <summary>Asserts that each command completed before the next one started.</summary>
     public void ShouldBeOneAfterTheOther(int commands)
     {
         var lines = Lines;

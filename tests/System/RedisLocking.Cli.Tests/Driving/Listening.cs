@@ -4,7 +4,7 @@ namespace RedisLocking.Cli.Tests.Driving;
 
 internal static class Listening
 {
-    /// <summary>The next request. Null after the listener was closed.</summary>
+    /// <summary>Returns the next request, or null after the listener is closed.</summary>
     public static async Task<HttpListenerContext?> NextAsync(this HttpListener listener)
     {
         try

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>RedisLocking.Server as a process of its own, which cannot outlive this one.</summary>
+/// <summary>Runs RedisLocking.Server as a child process that can't outlive the test process.</summary>
 internal sealed class LockServer : IAsyncDisposable
 {
     private const string Launcher =
@@ -23,7 +23,7 @@ internal sealed class LockServer : IAsyncDisposable
 
     public string Address { get; }
 
-    /// <summary>Started and ready. In Development it is open to everybody, unless a setting such as <c>Service:ApiKeys:0:Name=…</c> names a key.</summary>
+    /// <summary>Starts the service and waits until it's ready. It allows anonymous access unless the settings define an API key.</summary>
     public static Task<LockServer> StartAsync(params IEnumerable<string> settings) => StartAtAsync("http://127.0.0.1:0", settings);
 
     /// <inheritdoc cref="StartAsync"/>
@@ -41,17 +41,17 @@ internal sealed class LockServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Runs redislock over it to its end.</summary>
+    /// <summary>Runs redislock against this service and waits for it to exit.</summary>
     public async Task<Redislock.Ended> RunAsync(params IEnumerable<string> arguments)
     {
         await using var run = Start(arguments);
         return await run.EndAsync();
     }
 
-    /// <summary>Starts redislock over it.</summary>
+    /// <summary>Starts redislock against this service.</summary>
     public Redislock Start(params IEnumerable<string> arguments) => Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = Address }, arguments);
 
-    /// <summary>Stops it as a deployment does.</summary>
+    /// <summary>Stops the service with SIGTERM.</summary>
     public async Task StopAsync()
     {
         Redislock.Signal(_process.Id, Redislock.Term);
@@ -71,7 +71,7 @@ internal sealed class LockServer : IAsyncDisposable
         _process.Dispose();
     }
 
-    /// <summary>Where it says that it listens; what it says afterwards is read by nobody, and must not fill the pipe.</summary>
+    /// <summary>Reads the listen address from the output, and then discards the remaining output so that the pipe doesn't fill up.</summary>
     private static async Task<string> AddressAsync(StreamReader output)
     {
         const string listening = "Now listening on: ";

@@ -1,6 +1,6 @@
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>One lock service for the tests of a class.</summary>
+/// <summary>Provides one lock service for all tests in a class.</summary>
 public sealed class LockServerFixture : IAsyncLifetime
 {
     internal LockServer Server { get; private set; } = null!;

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>Processes by their ids.</summary>
+/// <summary>Inspects Linux processes by ID.</summary>
 internal static class Pids
 {
-    /// <summary>Runs, and is not only waiting to be buried: the init process of a container may leave the dead lying.</summary>
+    /// <summary>Returns whether a process is running and isn't a zombie. A container's init process might never reap zombies.</summary>
     public static bool IsAlive(int id)
     {
         try
@@ -19,7 +19,7 @@ internal static class Pids
         }
     }
 
-    /// <summary>The child that a process started last.</summary>
+    /// <summary>Returns the ID of a process's most recent child.</summary>
     public static int LastChildOf(int id)
     {
         var process = id.ToString(CultureInfo.InvariantCulture);

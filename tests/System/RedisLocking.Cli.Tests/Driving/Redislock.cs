@@ -7,20 +7,21 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>One run of redislock as a process of its own, which cannot outlive this one.</summary>
+/// <summary>Runs redislock as a child process that can't outlive the test process.</summary>
 internal sealed partial class Redislock : IAsyncDisposable
 {
-    // redislock takes the shell's place, so the child's pid is its own; beside it waits a watchdog that looks once a second whether the
-    // tests still run.
+    // redislock replaces the shell, so it keeps the shell's process ID. A watchdog checks once per second whether the test process is still running.
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
     public const int Hup = 1, Int = 2, Quit = 3, Usr1 = 10, Usr2 = 12, Term = 15, Continue = 18;
 
-    /// <summary>Makes a program the first process of a namespace of its own, as a container does; it needs root. The namespace ends with the launcher.</summary>
+    /// <summary>
+    /// Runs a program as PID 1 of a new namespace, as in a container. This requires root. The namespace is destroyed when the launcher exits.
+    /// </summary>
     private const string AsFirst = "unshare --pid --fork --mount-proc --kill-child";
 
-    /// <summary>The words that start it: the .NET tool, or the file that <c>REDISLOCK_UNDER_TEST</c> names.</summary>
+    /// <summary>The command that starts redislock: the .NET tool, or the file in <c>REDISLOCK_UNDER_TEST</c>.</summary>
     public static readonly IReadOnlyList<string> Command = Environment.GetEnvironmentVariable("REDISLOCK_UNDER_TEST") is { Length: > 0 } file
         ? [Path.GetFullPath(file)]
         : ["dotnet", typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "Tool").Value!];
@@ -40,17 +41,17 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>Starts it over this server.</summary>
+    /// <summary>Starts redislock against a Redis server.</summary>
     public static Redislock Start(RedisServer server, params IEnumerable<string> arguments) => Start(server.ConnectionString, arguments);
 
     /// <inheritdoc cref="Start(RedisServer, IEnumerable{string})"/>
     public static Redislock Start(string redis, params IEnumerable<string> arguments) => StartWith(new() { ["REDISLOCK_REDIS"] = redis }, arguments);
 
-    /// <summary>Starts it as process 1. <see cref="Id"/> is the one that waits outside for it.</summary>
+    /// <summary>Starts redislock as PID 1. <see cref="Id"/> identifies its parent outside the namespace.</summary>
     public static Redislock StartAsFirst(RedisServer server, params IEnumerable<string> arguments) =>
         StartBy(Launcher.Replace("exec ", $"exec {AsFirst} ", StringComparison.Ordinal), new() { ["REDISLOCK_REDIS"] = server.ConnectionString }, arguments);
 
-    /// <summary>Starts it with these variables; null takes one away.</summary>
+    /// <summary>Starts redislock with additional environment variables. A null value removes a variable.</summary>
     public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) => StartBy(Launcher, environment, arguments);
 
     private static Redislock StartBy(string launcher, Dictionary<string, string?> environment, IEnumerable<string> arguments)
@@ -60,21 +61,21 @@ internal sealed partial class Redislock : IAsyncDisposable
         foreach (var inherited in start.Environment.Keys.Where(name => name.StartsWith("REDISLOCK_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(inherited);
 
-        // A hundred others may be starting at the same time; a test of a deadline sets its own.
+        // Many processes can start concurrently, so use a long timeout. Tests of the timeout override it.
         start.Environment["REDISLOCK_TIMEOUT"] = "30s";
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         return new Redislock(Process.Start(start)!);
     }
 
-    /// <summary>Runs it to its end.</summary>
+    /// <summary>Runs redislock and waits for it to exit.</summary>
     public static async Task<Ended> RunAsync(RedisServer server, params IEnumerable<string> arguments)
     {
         await using var run = Start(server, arguments);
         return await run.EndAsync();
     }
 
-    /// <summary>The next line of its standard output.</summary>
+    /// <summary>Returns the next line of standard output.</summary>
     public async Task<string> NextLineAsync()
     {
         var line = await _process.StandardOutput.ReadLineAsync().WithPatience();
@@ -84,7 +85,7 @@ internal sealed partial class Redislock : IAsyncDisposable
         return line;
     }
 
-    /// <summary>Waits until it has said this on standard error.</summary>
+    /// <summary>Waits until standard error contains the text.</summary>
     public Task SaysAsync(string text) => Eventually.BecomesTrueAsync(
         () =>
         {
@@ -107,7 +108,7 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     public void KillAtOnce() => _process.Kill();
 
-    /// <summary>Waits for its end, a minute at most, or as long as is said.</summary>
+    /// <summary>Waits for the process to exit. The default timeout is one minute.</summary>
     public async Task<Ended> EndAsync(TimeSpan? within = null)
     {
         var output = _process.StandardOutput.ReadToEndAsync();
@@ -140,6 +141,6 @@ internal sealed partial class Redislock : IAsyncDisposable
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int pid, int signal);
 
-    /// <summary>How it ended, and what it said.</summary>
+    /// <summary>Represents the exit code and output of a run.</summary>
     internal sealed record Ended(int ExitCode, string Output, string Error);
 }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>A proxy that sends each request to the lock service twice, and passes on the second answer, as if it had lost the first.</summary>
+/// <summary>Forwards each request to the lock service twice and returns the second response, as if the first were lost.</summary>
 internal sealed class RepeatingProxy : IAsyncDisposable
 {
     private readonly HttpListener _listener = new();
@@ -22,7 +22,7 @@ internal sealed class RepeatingProxy : IAsyncDisposable
 
     public string Address { get; }
 
-    /// <summary>The methods of what was sent twice.</summary>
+    /// <summary>Gets the HTTP methods of the requests that were sent twice.</summary>
     public ConcurrentQueue<string> Repeated { get; } = [];
 
     public async ValueTask DisposeAsync()

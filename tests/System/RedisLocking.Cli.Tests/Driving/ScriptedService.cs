@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Driving;
 
-/// <summary>A lock service that answers as the test says. It leaves a request without an answer if the script returns null.</summary>
+/// <summary>Simulates a lock service with scripted responses. If the script returns null, the request gets no response.</summary>
 internal sealed class ScriptedService : IAsyncDisposable
 {
     public static readonly string Handle = new('A', 64);
@@ -54,7 +54,7 @@ internal sealed class ScriptedService : IAsyncDisposable
             }
             catch (Exception closed) when (closed is HttpListenerException or ObjectDisposedException)
             {
-                // A client that needs only the status may hang up, and its test may end, before the body is written.
+                // A client that needs only the status can disconnect, and its test can complete, before the body is written.
             }
         }
     }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Jobs;
 
-/// <summary><c>run --cron</c> on every store. Each process plays one host.</summary>
+/// <summary>Tests <c>run --cron</c> on each store. Each process represents one host.</summary>
 public abstract class CronContract
 {
     private const string Blocks = "echo $REDISLOCK_ATTEMPT; read -r code; exit $code";
@@ -120,7 +120,7 @@ public abstract class CronContract
         return JsonDocument.Parse(ended.Error.TrimEnd().Split('\n')[^1]).RootElement.GetProperty("why").GetString();
     }
 
-    /// <summary>A yearly schedule, so that the default wait is longer than a timer can be.</summary>
+    /// <summary>Starts a host with a yearly schedule, so that the default wait exceeds the maximum duration of a timer.</summary>
     private Redislock Host(DateTimeOffset due, string script, params string[] options)
     {
         var local = due.ToOffset(TimeSpan.FromHours(5.5));

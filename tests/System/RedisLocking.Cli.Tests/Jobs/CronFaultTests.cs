@@ -3,7 +3,7 @@ using static RedisLocking.Cli.Tests.Driving.ScriptedService;
 
 namespace RedisLocking.Cli.Tests.Jobs;
 
-/// <summary><c>run --cron</c> with a lock service that fails, is old, or has another clock.</summary>
+/// <summary>Tests <c>run --cron</c> with a lock service that fails, is outdated, or has a different clock.</summary>
 public sealed class CronFaultTests
 {
     private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
@@ -25,7 +25,7 @@ public sealed class CronFaultTests
 
         service.Requests.Count(one => one.Method == "GET" || one.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(7);
 
-        // The first request for the lock fails in a way that the wait itself does not repeat.
+        // The first acquire request fails with an error that the wait loop doesn't retry.
         static Answer Outage(string path) => path == "/v1/locks/job" ? new Answer(500) : path.EndsWith("/complete", StringComparison.Ordinal) ? new Answer(404) : Problem(503, "unavailable");
     }
 

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Jobs;
 
-/// <summary>The tool in every time zone, over two years.</summary>
+/// <summary>Compares the tool's cron calculation with a minute-by-minute reference, in every time zone over two years.</summary>
 public sealed class CrontabOracleTests
 {
     [Fact]
@@ -15,7 +15,7 @@ public sealed class CrontabOracleTests
             {
                 var (crontab, expected) = (new Crontab(plain.Expression, walk.Zone.Id), walk.Find(plain));
 
-                // All occurrences near a change of the clocks, and 50 others.
+                // Check all occurrences near a clock change, and about 50 others.
                 for (var (index, stride) = (0, (expected.Count / 50) + 1); index < expected.Count - 1; index++)
                 {
                     var due = expected[index];

@@ -5,7 +5,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Leases;
 
-/// <summary>A lease of 30 s with a grace of 10 s, on the test's clock: renewed at 10 s, warned at 19 s, over at 29 s.</summary>
+/// <summary>
+/// Tests renewal of a 30-second lease with a 10-second grace period, on a manual clock. Renewal is due at 10 seconds, the command is warned at
+/// 19, and the lease is considered expired at 29.
+/// </summary>
 public sealed class LeaseRenewalTests
 {
     private static readonly LeaseTimes Times = new(TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(10));
@@ -97,7 +100,7 @@ public sealed class LeaseRenewalTests
     {
         var store = new ScriptedBackend(number =>
         {
-            // The answer to the first takes 4 s.
+            // The first renewal takes 4 seconds.
             if (number == 1)
                 _time.Advance(TimeSpan.FromSeconds(4));
             return Task.FromResult(true);

@@ -2,7 +2,7 @@ using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Tests.Leases;
 
-/// <summary>A store that answers each renewal as the test says; nothing else is asked of it.</summary>
+/// <summary>Simulates a backend that supports only renewals, with scripted results.</summary>
 internal sealed class ScriptedBackend(Func<int, Task<bool>> renew) : ILockBackend
 {
     public int Renewals { get; private set; }

@@ -3,13 +3,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>redislock itself is killed.</summary>
+/// <summary>Tests what happens when redislock is killed.</summary>
 public sealed class CrashTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task Neither_the_command_nor_what_it_started_outlives_redislock()
     {
-        // The second is for redislock, which on a busy machine may stand still between the command's start and telling the watchdog.
+        // The script sleeps for a second because, on a busy machine, redislock can be delayed between starting the command and notifying the watchdog.
         await using var run = Redislock.Start(redis.Server, "run", "--key", "crash", "--", "sh", "-c", "trap '' TERM INT HUP; sleep 300 & child=$!; sleep 1; echo $child; echo $$; wait");
         var grandchild = Pids.Parse(await run.NextLineAsync());
         var child = Pids.Parse(await run.NextLineAsync());

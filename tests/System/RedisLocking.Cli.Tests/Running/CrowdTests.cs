@@ -3,14 +3,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>What cron does on many servers at the same second.</summary>
+/// <summary>Tests many hosts that start the same command simultaneously, as cron does.</summary>
 [Collection(nameof(Crowds))]
 public sealed class CrowdTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
-    // Each is a runtime that starts: a hundred of them would take the machine from every other test for a minute.
+    // Each run starts a .NET runtime, so a hundred of them would occupy the machine for a minute.
     private const int Crowd = 24;
 
-    // They start on however few processors there are, and other tests beside them.
+    // The timeout is long because the runs might share very few processors.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
 
     [Fact]

@@ -1,5 +1,5 @@
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>Tests that need the whole machine for themselves.</summary>
+/// <summary>Defines a collection of resource-intensive tests that don't run in parallel with other tests.</summary>
 [CollectionDefinition(nameof(Crowds), DisableParallelization = true)]
 public sealed class Crowds;

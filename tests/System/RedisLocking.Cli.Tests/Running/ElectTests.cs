@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>A command that runs on the leader only.</summary>
+/// <summary>Tests the <c>elect</c> command, which runs a command only on the leader.</summary>
 public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     private static readonly string[] UntilALine = ["--", "sh", "-c", "echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; read -r line; exit 4"];

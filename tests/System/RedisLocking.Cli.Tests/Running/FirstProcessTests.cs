@@ -3,13 +3,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>redislock as the first process of a container: every process that loses its parent becomes its child.</summary>
+/// <summary>Tests redislock as PID 1 of a container, where it adopts every orphaned process.</summary>
 public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
-    // Each time the shell in between ends at once, and leaves its child to process 1.
+    // Each intermediate shell exits immediately, so PID 1 adopts its child.
     private const string LeavesOrphans = "n=0; while [ $n -lt 50 ]; do sh -c 'sleep 0.01 &'; n=$((n + 1)); done; ";
 
-    // Once all have ended.
+    // Counts the zombies after all orphans have exited.
     private const string CountsZombies = "while ps -eo stat=,comm= | grep -q '^[^Z].*sleep'; do :; done; ps -eo stat= | grep -c '^Z'; ";
 
     [Theory]

@@ -4,12 +4,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>The lease is lost under the command.</summary>
+/// <summary>Tests losing the lease while the command runs.</summary>
 public sealed class LossTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(6);
 
-    // A busy machine's; an idle one needs the operation's deadline and a second at most.
+    // The timeout allows for a busy machine. An idle one needs at most the operation deadline plus one second.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class LossTests
         await run.NextLineAsync();
 
         await redis.RestartAsync();
-        await Task.Delay(TimeSpan.FromSeconds(5));      // past the renewal that is due after a third of the TTL
+        await Task.Delay(TimeSpan.FromSeconds(5));      // Wait past the renewal, which is due after a third of the TTL.
         await run.WriteAsync("end\n");
 
         (await run.EndAsync()).ExitCode.ShouldBe(8);
@@ -137,7 +137,7 @@ public sealed class LossTests
         ended.Error.ShouldContain("The lock is free after its TTL at the latest");
     }
 
-    // The release may have been run or not, which has its id swept: the tool does not wait for that until another deadline.
+    // It's unknown whether the release ran, so the library retries it in the background. The tool doesn't wait another deadline for that.
     [Fact]
     public async Task A_redis_that_goes_away_before_it_answers_the_release_keeps_nobody_waiting()
     {

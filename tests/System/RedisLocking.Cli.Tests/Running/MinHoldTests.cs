@@ -17,7 +17,7 @@ public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture ser
         (await RunAsync("release", handle)).ExitCode.ShouldBe(0);
         (await RunAsync("acquire", "--key", "script")).ExitCode.ShouldBe(75);
 
-        // This grant comes after a wait, which takes another path than a free lock.
+        // An acquisition after a wait uses a different code path than one of a free lock.
         await RunAsync("acquire", "--key", "waited", "--ttl", "5s");
         (await RunAsync("run", "--key", "waited", "--wait", "50s", "--min-hold", "10m", "--", "true")).ExitCode.ShouldBe(0);
         (await RunAsync("acquire", "--key", "waited")).ExitCode.ShouldBe(75);

@@ -32,7 +32,7 @@ public sealed class PasswordFileTests : IDisposable
     public async Task All_clients_of_doctor_log_in_with_the_file()
     {
         await using var redis = await RedisWithSentinels.StartAsync(password: "right", sentinelsToo: true);
-        await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15)); // doctor warns of a longer time.
+        await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15)); // doctor warns about a longer time.
         await File.WriteAllTextAsync(_file, "right");
 
         await using var doctor = Redislock.Start(redis.SentinelConnectionString.Replace("=right", "=old", StringComparison.Ordinal), "doctor", "--password-file", _file);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>A command under a lock.</summary>
+/// <summary>Tests the <c>run</c> command.</summary>
 public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     [Fact]
     public async Task Arguments_and_variables_that_are_not_UTF_8_arrive_unchanged()
     {
-        // .NET cannot pass such bytes, so a shell under another lock starts the tool.
+        // .NET can't pass such bytes, so a shell that runs under another lock starts the tool.
         const string Script = """
             FOLDER=$(printf 'd\351') "$@" run --key bytes -- sh -c 'printf %s "$0$1$2$FOLDER" | od -An -tx1' "$(printf 'a\351')" "$(printf 'a\350')" ü
             """;

@@ -3,10 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>Signals to redislock are the command's.</summary>
+/// <summary>Tests that redislock forwards signals to the command.</summary>
 public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
-    // The wait is for children, so that a trap runs at once.
+    // A script that ignores termination signals.
     private const string Stubborn = "trap '' INT TERM HUP QUIT; echo $$; while :; do sleep 0.1; done";
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     [Fact]
     public async Task A_signal_that_was_ignored_from_the_start_stays_ignored()
     {
-        // As nohup has it.
+        // Ignore SIGHUP, as nohup does.
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString }, ["run", "--key", "nohup", "--", "sh", "-c", "trap '' HUP; exec \"$0\" \"$@\"", .. Redislock.Command, "run", "--key", "inside", "--", "sh", "-c", "echo $PPID; read -r line; exit 5"]);
         var inside = Pids.Parse(await run.NextLineAsync());

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
-/// <summary>Redis goes away while somebody waits.</summary>
+/// <summary>Tests Redis outages while redislock waits for a lock.</summary>
 public sealed class WaitTests
 {
     [Fact]

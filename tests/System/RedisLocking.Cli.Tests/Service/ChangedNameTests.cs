@@ -7,7 +7,7 @@ using static RedisLocking.Cli.Tests.Driving.ScriptedService;
 
 namespace RedisLocking.Cli.Tests.Service;
 
-/// <summary>A proxy changes the name in the path, and the service is of a version that does not restore it.</summary>
+/// <summary>Tests a proxy that rewrites the lock name in the path, with a service version that doesn't restore it.</summary>
 public sealed class ChangedNameTests
 {
     private static readonly string[] Commands = ["acquire", "campaign", "status", "break", "job"];

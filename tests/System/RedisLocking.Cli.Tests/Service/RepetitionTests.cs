@@ -7,7 +7,7 @@ using static RedisLocking.Cli.Tests.Driving.ScriptedService;
 
 namespace RedisLocking.Cli.Tests.Service;
 
-/// <summary>What redislock sends after each answer that is no result.</summary>
+/// <summary>Tests how redislock retries requests to the lock service.</summary>
 public sealed class RepetitionTests
 {
     private static readonly LockRequest Forever = new("job", TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan, "test");

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Service;
 
-/// <summary>The lock service on a Redis: its locks and those of <c>--redis</c> are the same.</summary>
+/// <summary>Tests that the lock service and <c>--redis</c> share the same locks.</summary>
 public sealed class ServiceOnRedisTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Service;
 
-/// <summary>The same commands over the lock service, with its locks in memory.</summary>
+/// <summary>Tests the commands against a lock service with in-memory locks.</summary>
 public sealed class ServiceTests : IAsyncLifetime
 {
     private LockServer _service = null!;
@@ -133,7 +133,7 @@ public sealed class ServiceTests : IAsyncLifetime
         var line = watch.NextLineAsync();
         while (!line.IsCompleted)
         {
-            // Until the stream is open, events pass it by.
+            // Events are missed until the stream is open, so keep producing them.
             await _service.RunAsync("acquire", "--key", $"watched {Guid.NewGuid():N}");
         }
 

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Service;
 
-/// <summary>The tool and the lock service need only the address of a sharded endpoint that looks like one server.</summary>
+/// <summary>Tests the tool and the lock service with a sharded endpoint that appears as a single server.</summary>
 public sealed class ShardedEndpointTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using RedisLocking.Core.Text;
 
 namespace RedisLocking.Cli.Tests.Values;
 
-/// <summary>The lock service reads durations with the same code.</summary>
+/// <summary>Tests the duration parser, which the lock service also uses.</summary>
 public sealed class TypedDurationTests
 {
     [Theory]

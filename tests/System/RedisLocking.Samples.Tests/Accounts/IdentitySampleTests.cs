@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Accounts;
 
-/// <summary>samples/Identity, on two servers with one database and one Redis.</summary>
+/// <summary>Tests samples/Identity with two instances that share a database and a Redis server.</summary>
 public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) : IClassFixture<IdentitySampleTests.Site>
 {
     private const string Password = "Right-1-password", Form = "Identity/Account/Register";
@@ -88,7 +88,7 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
                 ["contentRoot"] = _folder.FullName,
             };
 
-            // The second server reads the keys of data protection that the first has created by its first page.
+            // The second instance reads the data protection keys, which the first one creates when it serves its first page.
             Servers.Add(await ApiProcess.StartAsync(Assembly.Load("Identity"), settings));
             (await Servers[0].Http.GetAsync(Form)).EnsureSuccessStatusCode();
             Servers.Add(await ApiProcess.StartAsync(Assembly.Load("Identity"), settings));

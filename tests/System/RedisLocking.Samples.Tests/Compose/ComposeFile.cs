@@ -3,7 +3,7 @@ using YamlDotNet.Serialization.NamingConventions;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>As much of docker-compose.yml as is looked at here. A key that stands nowhere in these types is an error, so that none is mistyped.</summary>
+/// <summary>Models docker-compose.yml. Deserialization fails for an unknown key, which detects typos.</summary>
 internal sealed class ComposeFile
 {
     public Dictionary<string, ComposeService> Services { get; set; } = [];

@@ -11,7 +11,7 @@ using UserRegistration.Users;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>What docker-compose.yml says, held against the samples, without Docker.</summary>
+/// <summary>Checks docker-compose.yml against the samples, without Docker.</summary>
 public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFixture postgres)
 {
     private static readonly ComposeFile File = ComposeFile.Read();

@@ -2,7 +2,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>People with browsers at two servers, and one document.</summary>
+/// <summary>Tests the document editor in browsers that connect to two instances.</summary>
 [Collection(nameof(RealHeartbeats))]
 public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorSite>
 {
@@ -14,15 +14,15 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await ann.EditAsync();
         await Expect(ann.Draft).ToHaveValueAsync("the first text");
         await ann.Draft.FillAsync("<b>what Ann typed</b>");
-        await ann.UntilHeartbeatsAreAnsweredAsync(4); // Longer than the lease lasts without them.
+        await ann.UntilHeartbeatsAreAnsweredAsync(4); // Four heartbeat intervals exceed the TTL.
 
         await ann.ReachInsteadAsync(site.B);
-        site.A.Pause(); // So it is the other one that answers.
+        site.A.Pause(); // Ensures that the other instance responds.
         try
         {
             (await ann.SaveAsync()).ShouldBe(204);
             (await site.Database.TextAsync(document)).ShouldBe("<b>what Ann typed</b>");
-            await ann.UntilHeartbeatsAreAnsweredAsync(1); // The edit goes on after the save.
+            await ann.UntilHeartbeatsAreAnsweredAsync(1); // The edit continues after the save.
             await ann.Draft.FillAsync("<b>what Ann typed then</b>");
             (await ann.SaveAsync("Save and close")).ShouldBe(204);
         }
@@ -48,7 +48,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await bob.ClickAsync("Edit");
         await Expect(bob.Banner).ToHaveTextAsync("ann is editing this document.");
         await Expect(bob.Draft).ToBeHiddenAsync();
-        await Expect(bob.Button("Take over")).ToBeHiddenAsync(); // He is no administrator.
+        await Expect(bob.Button("Take over")).ToBeHiddenAsync(); // Bob isn't an administrator.
 
         await ann.ClickAsync("Cancel");
         await Expect(ann.Draft).ToBeHiddenAsync();
@@ -94,7 +94,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await Expect(bob.WhoEdits).ToContainTextAsync("being edited by ann");
 
         await ann.StopHeartbeatsAsync();
-        await Expect(bob.WhoEdits).ToBeEmptyAsync(); // Her lease has run out.
+        await Expect(bob.WhoEdits).ToBeEmptyAsync(); // Ann's lease has expired.
         await bob.EditAsync();
         await bob.Draft.FillAsync("what Bob typed");
         (await bob.SaveAsync("Save and close")).ShouldBe(204);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>What the store refuses of a holder that was paused between checking its lease and writing.</summary>
+/// <summary>Tests that the store rejects a holder that was paused between checking its lease and writing.</summary>
 public abstract class DocumentStoreContract
 {
     private static readonly LockName Lock = new("document:1");
@@ -36,11 +36,11 @@ public abstract class DocumentStoreContract
 
         (await Store.FindAsync(1)).ShouldBe(Document.Examples[0]);
         await Store.SaveAsync(1, "of the administrator", "admin", new PausedLease(Lock, 43));
-        await Store.EvictAsync(new ForcedRelease(Lock, [], new FencingToken(42))); // Came late, and changes nothing.
+        await Store.EvictAsync(new ForcedRelease(Lock, [], new FencingToken(42))); // A late eviction has no effect.
         (await Store.OpenAsync(1, new PausedLease(Lock, 43)))!.Text.ShouldBe("of the administrator");
     }
 
-    // Its process stood still when it ended, and has not noticed.
+    // Simulates a lease whose process was paused and hasn't detected the loss.
     private sealed class PausedLease(LockName name, long token) : ILockLease
     {
         public LockName Name => name;
@@ -53,7 +53,7 @@ public abstract class DocumentStoreContract
 
         public void ThrowIfLost()
         {
-            // As far as it knows, it holds the lock.
+            // The lease appears to be held.
         }
 
         public ValueTask<bool> ReleaseAsync() => new(true);

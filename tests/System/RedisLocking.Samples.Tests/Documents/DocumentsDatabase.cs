@@ -4,17 +4,17 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>The editor's tables in a schema of their own, looked at from beside the servers.</summary>
+/// <summary>Creates the editor's tables in a dedicated schema, and gives tests direct access to them.</summary>
 internal sealed class DocumentsDatabase : IAsyncDisposable
 {
     private readonly NpgsqlDataSource _database;
-    private int _last = 100; // After the examples.
+    private int _last = 100; // IDs start above those of the example documents.
 
     private DocumentsDatabase(string connectionString) => _database = NpgsqlDataSource.Create(connectionString);
 
     public string ConnectionString => _database.ConnectionString;
 
-    /// <summary>What the servers keep their documents in.</summary>
+    /// <summary>Gets a document store for this schema.</summary>
     public PostgresDocumentStore Store => new(_database, new SqlFence());
 
     public static async Task<DocumentsDatabase> CreateAsync(PostgresServer server)
@@ -26,10 +26,10 @@ internal sealed class DocumentsDatabase : IAsyncDisposable
         return database;
     }
 
-    /// <summary>What a server does when it starts.</summary>
+    /// <summary>Creates the tables as the application does at startup.</summary>
     public Task CreateTablesAsync() => new PostgresTables(_database, new SqlFence()).StartAsync(CancellationToken.None);
 
-    /// <summary>A document that no other test has.</summary>
+    /// <summary>Adds a document with a unique ID, and returns the ID.</summary>
     public async Task<int> AddAsync(string text)
     {
         var id = Interlocked.Increment(ref _last);

@@ -5,7 +5,7 @@ using NSubstitute.ExceptionExtensions;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>What a page never sends, such as handles that are not of its edit; and stores that refuse or do not answer.</summary>
+/// <summary>Tests invalid editing requests and store failures.</summary>
 public sealed class EditingRequestTests : IAsyncLifetime
 {
     private readonly EditorApi _api = new();

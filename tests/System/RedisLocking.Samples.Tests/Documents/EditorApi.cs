@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>The editor inside the test process, its locks in memory, asked over HTTP.</summary>
+/// <summary>Hosts the editor in the test process with in-memory locks, and calls it over HTTP.</summary>
 internal sealed class EditorApi : IAsyncDisposable
 {
     private readonly WebApplicationFactory<EditorOptions> _factory;
@@ -25,7 +25,7 @@ internal sealed class EditorApi : IAsyncDisposable
         _http = _factory.CreateClient(new() { HandleCookies = false });
     }
 
-    /// <summary>Begins to edit; the handle.</summary>
+    /// <summary>Starts an edit and returns its handle.</summary>
     public async Task<string> EditAsync(string user, int document)
     {
         using var response = await SendAsync(user, HttpMethod.Post, $"documents/{document}/edit", null);

@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>The page of a document, in words of its user.</summary>
+/// <summary>Represents the page object for a document.</summary>
 internal sealed class EditorPage : IAsyncDisposable
 {
     public const int PatienceMilliseconds = 60_000;
@@ -58,7 +58,7 @@ internal sealed class EditorPage : IAsyncDisposable
         await Expect(Draft).ToBeFocusedAsync();
     }
 
-    /// <summary>Clicks Save or another button that saves; the answer's status.</summary>
+    /// <summary>Clicks a save button and returns the status code of the response.</summary>
     public async Task<int> SaveAsync(string button = "Save")
     {
         var response = await _page.RunAndWaitForResponseAsync(() => ClickAsync(button), response => response.Request.Method == "PUT");
@@ -67,7 +67,7 @@ internal sealed class EditorPage : IAsyncDisposable
 
     public async Task UntilHeartbeatsAreAnsweredAsync(int count)
     {
-        // The page sends no heartbeat after a 410, which may have come before this call.
+        // The page stops sending heartbeats after a 410, which might have arrived before this call.
         var before = _heartbeats.Count;
         await Eventually.BecomesTrueAsync(
             () => _heartbeats.Count >= before + count || _heartbeats.Contains(410), "the heartbeats are answered", Patience.ForWork);
@@ -75,11 +75,11 @@ internal sealed class EditorPage : IAsyncDisposable
         _heartbeats.Skip(before).ShouldAllBe(status => status == 204);
     }
 
-    /// <summary>From now on the page's requests reach another server, as they would behind a load balancer.</summary>
+    /// <summary>Routes the page's further requests to another instance, as a load balancer might.</summary>
     public Task ReachInsteadAsync(ApiProcess server) => _page.RouteAsync(
         "**/api/**", route => route.ContinueAsync(new() { Url = new Uri(server.Http.BaseAddress!, new Uri(route.Request.Url).PathAndQuery).ToString() }));
 
-    /// <summary>No heartbeat reaches a server any more, as when the computer sleeps.</summary>
+    /// <summary>Blocks all further heartbeats, which simulates a computer that sleeps.</summary>
     public Task StopHeartbeatsAsync() => _page.RouteAsync(Heartbeats, route => route.AbortAsync());
 
     public ValueTask DisposeAsync() => _context.DisposeAsync();

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Two servers of the editor as processes, over one Redis and one PostgreSQL, and a browser to look at them with.</summary>
+/// <summary>Provides a browser and two editor processes that share Redis and PostgreSQL.</summary>
 public sealed class EditorSite(RedisServerFixture redis, PostgresServerFixture postgres) : IAsyncLifetime
 {
     private static readonly string ContentRoot = typeof(EditorSite).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
@@ -52,6 +52,6 @@ public sealed class EditorSite(RedisServerFixture redis, PostgresServerFixture p
             await Database.DisposeAsync();
     }
 
-    /// <summary>A document's page as a user sees it who has signed in at that server, in a browser of her own.</summary>
+    /// <summary>Opens a document in a new browser context, signed in as the user at the specified instance.</summary>
     internal Task<EditorPage> OpenAsync(ApiProcess server, string user, int document) => EditorPage.OpenAsync(_browser, server.Http.BaseAddress!, user, document);
 }

@@ -1,5 +1,5 @@
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>These tests run alone. A redirected heartbeat passes through this process, so other tests could hold it up for the TTL of its edit.</summary>
+/// <summary>Defines a collection that runs alone. Rerouted heartbeats pass through this process, so other tests could delay them beyond the TTL.</summary>
 [CollectionDefinition(nameof(RealHeartbeats), DisableParallelization = true)]
 public sealed class RealHeartbeats;

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>A process, told apart from a later one of the same id by when it started.</summary>
+/// <summary>Identifies a process. The start time distinguishes it from a later process with the same ID.</summary>
 internal sealed record RunningProcess(int Id, int ParentId, string StartTime, string CommandLine);
 
-/// <summary>The processes below a process, as Linux lists them.</summary>
+/// <summary>Finds the descendants of a Linux process.</summary>
 internal static class Descendants
 {
     public static IReadOnlyList<RunningProcess> Of(int processId)
@@ -26,7 +26,7 @@ internal static class Descendants
     {
         try
         {
-            // "id (name) state parent …": a name may hold anything, a closing bracket too.
+            // The format is "id (name) state parent …". The name can contain any character, including a closing parenthesis.
             var status = File.ReadAllText($"/proc/{id}/stat");
             var fields = status[(status.LastIndexOf(')') + 2)..].Split(' ');
             var isZombie = fields[0] == "Z";

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>samples/DuplicateRegistrations, run as a stranger runs it: a process of its own.</summary>
+/// <summary>Runs samples/DuplicateRegistrations as a separate process, as a user would.</summary>
 internal static class MainJob
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -22,7 +22,7 @@ internal static class MainJob
         return Process.Start(start)!;
     }
 
-    /// <summary>Runs it to its end.</summary>
+    /// <summary>Runs the sample and waits for it to exit.</summary>
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(string[] arguments, string? path = null)
     {
         using var process = Start(arguments, path);

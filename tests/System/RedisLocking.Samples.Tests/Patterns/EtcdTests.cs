@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Patterns;
 
-/// <summary>Programs for etcd's Go client: transactions, sessions, elections, watches and compaction.</summary>
+/// <summary>Tests equivalents of etcd client patterns: transactions, sessions, elections, watches and compaction.</summary>
 public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]

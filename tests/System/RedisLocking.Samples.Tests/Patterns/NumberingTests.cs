@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Patterns;
 
-/// <summary>The numbering of a document store: allocate, set and return numbers, and use them as keys.</summary>
+/// <summary>Tests the numbering patterns of a document store: allocating, setting and returning numbers, and using them as keys.</summary>
 public sealed class NumberingTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]

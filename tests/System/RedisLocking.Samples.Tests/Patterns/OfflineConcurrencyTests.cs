@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Patterns;
 
-/// <summary>The offline-concurrency patterns of enterprise applications.</summary>
+/// <summary>Tests the offline concurrency patterns of enterprise applications.</summary>
 public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
         await Should.ThrowAsync<LockOrderException>(async () => await locks.Mutex("Bar").AcquireAsync(TimeSpan.FromSeconds(5)));
     }
 
-    // UPDATE … WHERE id = ? AND NOT EXISTS (SELECT … FROM lock WHERE somebody else has one)
+    // The SQL equivalent is an UPDATE with a NOT EXISTS condition for locks that other users hold.
     [Fact]
     public async Task Pessimistic_offline_lock_with_readers_and_writers()
     {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Patterns;
 
-/// <summary>Two servers of one application, each with locks and a store of its own over one Redis.</summary>
+/// <summary>Simulates two application instances, each with its own lock provider and store, on one Redis server.</summary>
 public abstract class PatternTest : IAsyncLifetime
 {
     private readonly List<IAsyncDisposable> _opened = [];

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Patterns;
 
-/// <summary>A data-access class that locks with SETNX: a JSON value with a TTL, inserted only if there is none.</summary>
+/// <summary>Tests the SETNX pattern, which inserts a value with a TTL only if the key doesn't exist.</summary>
 public sealed class SetnxTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]

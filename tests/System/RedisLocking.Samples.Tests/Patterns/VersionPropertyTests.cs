@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests.Patterns;
 
-/// <summary>An entity with a version property, as in the data stores of App Engine.</summary>
+/// <summary>Tests entities with a version property, as used in App Engine data stores.</summary>
 public sealed class VersionPropertyTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]

@@ -5,11 +5,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>A sample's API as a process of its own, to be stopped and killed.</summary>
+/// <summary>Runs a sample's API as a separate process that tests can pause and kill.</summary>
 internal sealed partial class ApiProcess : IAsyncDisposable
 {
-    // The API takes the shell's place. Beside it waits a watchdog that looks once a second whether this process still runs:
-    // a process that is stopped would outlive any other leash.
+    // The API replaces the shell. A separate watchdog checks once per second whether the test process is running, because a paused API
+    // couldn't stop itself.
     private const string Launcher =
         """test="$1"; shift; (while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
@@ -19,7 +19,7 @@ internal sealed partial class ApiProcess : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    /// <summary>Whether a test has ended it; then a request to it that fails is no surprise.</summary>
+    /// <summary>Gets whether a test has killed the process, in which case failed requests are expected.</summary>
     public bool IsKilled { get; private set; }
 
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromMinutes(2) };
@@ -46,7 +46,7 @@ internal sealed partial class ApiProcess : IAsyncDisposable
 
     public void Resume() => ProcessSignals.Resume(_process.Id);
 
-    /// <summary>Ends it as a crash would (SIGKILL).</summary>
+    /// <summary>Kills the process with SIGKILL to simulate a crash.</summary>
     public async Task KillAsync()
     {
         IsKilled = true;
@@ -72,7 +72,7 @@ internal sealed partial class ApiProcess : IAsyncDisposable
         throw new InvalidOperationException("The API has ended.");
     }
 
-    // A pipe that nobody reads would stop the API when it is full.
+    // The API would block if its output pipe filled up.
     private async Task DrainAsync()
     {
         while (await _process.StandardOutput.ReadLineAsync() is not null)

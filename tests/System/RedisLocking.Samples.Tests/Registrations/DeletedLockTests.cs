@@ -8,8 +8,8 @@ using UserRegistration.Users;
 namespace RedisLocking.Samples.Tests;
 
 /// <summary>
-/// Users in Redis, beside the locks. A lock is deleted under its holder, which has not noticed when it stores: the renewal that
-/// would tell it is 10 s away.
+/// Tests the Redis user store when a lock is deleted while it's held. The holder writes before its next renewal, 10 seconds later, can detect
+/// the loss.
 /// </summary>
 public sealed class DeletedLockTests(RedisServerFixture redis)
 {
@@ -62,7 +62,7 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
         },
         services);
 
-    /// <summary>Says that a registration is about to store, and stores when it is told to.</summary>
+    /// <summary>Signals that a registration is about to store its user, and waits for permission to continue.</summary>
     private sealed class LateStore(IUserStore store, TaskCompletionSource hasLooked, Task mayStore) : IUserStore
     {
         public Task<IReadOnlyList<User>> FindAsync(UserName name) => store.FindAsync(name);

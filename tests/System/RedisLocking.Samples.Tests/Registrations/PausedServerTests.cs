@@ -7,8 +7,8 @@ using UserRegistration;
 namespace RedisLocking.Samples.Tests;
 
 /// <summary>
-/// A server that stands still in the middle of a registration, for longer than its lock's TTL, and then goes on: the reason
-/// for the fence. Both servers are processes; the database is real.
+/// Tests fencing with an instance that is paused during a registration for longer than its lock's TTL. Both instances are processes that use a
+/// real database.
 /// </summary>
 public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFixture postgres) : IAsyncLifetime
 {
@@ -50,7 +50,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
 
     private async Task<(HttpStatusCode Paused, HttpStatusCode Other)> RegisterOnBothAsync(bool useFence)
     {
-        // One stops between its look and its store, the other one has no such pause; the lock's TTL is far shorter.
+        // Only the first instance waits between its check and its write. The lock's TTL is much shorter than that delay.
         var name = $"{_schema}-a";
         await using var a = await StartAsync(useFence, name, thinkTime: "00:00:05");
         await using var b = await StartAsync(useFence, $"{_schema}-b", thinkTime: "00:00:00");

@@ -8,7 +8,7 @@ using UserRegistration.Users;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>The sample's API, started inside the test process and asked over HTTP.</summary>
+/// <summary>Hosts the registration API in the test process, and calls it over HTTP.</summary>
 public sealed class RegistrationApi : IAsyncDisposable
 {
     private readonly WebApplicationFactory<RegisterUser> _factory;
@@ -26,7 +26,7 @@ public sealed class RegistrationApi : IAsyncDisposable
 
     public HttpClient Http { get; }
 
-    /// <summary>What the API takes its locks from.</summary>
+    /// <summary>Gets the API's lock provider.</summary>
     public ILockProvider Locks => _factory.Services.GetRequiredService<ILockProvider>();
 
     public static RegistrationApi OnRedis(string connectionString, string keySpace) =>
@@ -48,7 +48,7 @@ public sealed class RegistrationApi : IAsyncDisposable
 
 internal static class ProblemAnswers
 {
-    /// <summary>The problem's type, after a look at what every problem has.</summary>
+    /// <summary>Validates the common fields of a problem response, and returns its type.</summary>
     public static async Task<string?> ProblemTypeAsync(this HttpResponseMessage response)
     {
         response.Content.Headers.ContentType!.MediaType.ShouldBe("application/problem+json");

@@ -5,7 +5,7 @@ using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>What the API answers, wherever it keeps its locks and users.</summary>
+/// <summary>Tests the registration API's responses for each combination of lock provider and user store.</summary>
 public abstract class RegistrationContract : IAsyncDisposable
 {
     private readonly Lazy<RegistrationApi> _api;

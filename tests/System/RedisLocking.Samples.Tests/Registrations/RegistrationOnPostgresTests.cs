@@ -6,7 +6,7 @@ using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Locks in Redis, users in PostgreSQL, each test with a schema of its own.</summary>
+/// <summary>Runs the contract with locks in Redis and users in PostgreSQL. Each test has a dedicated schema.</summary>
 public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, PostgresServerFixture postgres) : RegistrationContract
 {
     private readonly string _keySpace = $"registrations-{Guid.NewGuid():N}";
@@ -30,11 +30,11 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         await using var database = await PostgresServer.StartAsync();
         await using var connection = new NpgsqlConnection(database.ConnectionString);
         await connection.OpenAsync();
-        await ExecuteAsync(connection, $"CREATE SCHEMA {schema}; SELECT pg_advisory_lock(4711)"); // Who makes the tables waits for it.
+        await ExecuteAsync(connection, $"CREATE SCHEMA {schema}; SELECT pg_advisory_lock(4711)"); // Table creation waits for this lock.
         var starting = ApiProcess.StartAsync<RegisterUser>(Settings($"{database.ConnectionString};Search Path={schema}"));
         await Eventually.BecomesTrueAsync(async () => await ExecuteAsync(connection, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") is 1L, "the tables are waited for");
 
-        // Twice as long as the time between two looks for points that are to be sent.
+        // Wait for twice the interval at which the API polls for unsent points.
         await Task.Delay(TimeSpan.FromSeconds(2));
         await ExecuteAsync(connection, "SELECT pg_advisory_unlock(4711)");
 

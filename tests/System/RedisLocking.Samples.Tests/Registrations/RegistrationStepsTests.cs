@@ -9,8 +9,8 @@ using UserRegistration.Users;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Lock, find, store, points, unlock: wherever a registration fails, what must have run by then, in this order, and what must not.</summary>
-[SuppressMessage("Reliability", "CA2012", Justification = "The calls say what a substitute is to be asked.")]
+/// <summary>Tests which steps (lock, find, store, grant points, unlock) run, and in which order, when a registration fails at each step.</summary>
+[SuppressMessage("Reliability", "CA2012", Justification = "The calls only configure or verify substitutes.")]
 public sealed class RegistrationStepsTests : IAsyncDisposable
 {
     private static readonly LockName Name = LockName.Format($"register:{"ada"}");

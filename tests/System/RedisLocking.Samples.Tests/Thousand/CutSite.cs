@@ -3,13 +3,13 @@ using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Two servers behind connections that are cut at random. One server after the other is killed and started again.</summary>
+/// <summary>Runs two API instances behind proxies that drop connections at random. The instances are killed and restarted in turn.</summary>
 internal sealed class CutSite(IReadOnlyDictionary<string, string> settings) : IAsyncDisposable
 {
     private readonly (ApiProcess Server, TcpProxy Connections)[] _servers = new (ApiProcess, TcpProxy)[2];
     private int _turn;
 
-    /// <summary>How many servers were killed.</summary>
+    /// <summary>Gets the number of instances that were killed.</summary>
     public int Killed { get; private set; }
 
     public async Task StartAsync()
@@ -18,10 +18,10 @@ internal sealed class CutSite(IReadOnlyDictionary<string, string> settings) : IA
             _servers[index] = await StartServerAsync();
     }
 
-    /// <summary>The address of the servers in turn.</summary>
+    /// <summary>Returns the address of the next instance in round-robin order.</summary>
     public Uri NextServer() => new($"http://{_servers[(uint)Interlocked.Increment(ref _turn) % _servers.Length].Connections.Endpoint}");
 
-    /// <summary>Cuts connections until it is cancelled.</summary>
+    /// <summary>Drops connections until the token is canceled.</summary>
     public async Task CutAsync(CancellationToken over)
     {
         while (!over.IsCancellationRequested)
@@ -31,7 +31,7 @@ internal sealed class CutSite(IReadOnlyDictionary<string, string> settings) : IA
         }
     }
 
-    /// <summary>Kills a server each time that the interval has passed, until it is cancelled.</summary>
+    /// <summary>Kills and restarts an instance at each interval until the token is canceled.</summary>
     public async Task KillAsync(TimeSpan interval, CancellationToken over)
     {
         using var timer = new PeriodicTimer(interval);

@@ -3,14 +3,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>What is in Redis of the locks that are held: every key but the counter of tokens.</summary>
+/// <summary>Reads the keys of held locks from Redis, excluding the fencing token counter.</summary>
 internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl)
 {
     private const int Gone = -2;
 
     public Task<IReadOnlyList<string>> AllAsync() => FindAsync("");
 
-    /// <summary>Those of one server; their values name its process.</summary>
+    /// <summary>Returns the locks that one instance holds. Their values include its process ID.</summary>
     public Task<IReadOnlyList<string>> OfAsync(ApiProcess server) => FindAsync(string.Create(CultureInfo.InvariantCulture, $"/{server.Id}/"));
 
     private async Task<IReadOnlyList<string>> FindAsync(string holder)
@@ -23,10 +23,10 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
             var page = await connection.SendAsync("SCAN", cursor, "MATCH", $"{keySpace}:locks:{{*", "COUNT", "1000");
             cursor = page.Items[0].Text!;
 
-            // An application whose answers are in its database leaves a mark, which is stored like an answer.
+            // An application that stores responses in its database leaves a marker under a stored response's key. Skip those keys.
             foreach (var key in page.Items[1].Texts.Where(key => key?.EndsWith("}:answer", StringComparison.Ordinal) is not true))
             {
-                // A key without an end, or with a later one, would be a lock that outlives its TTL.
+                // A key without an expiry, or with a longer one, would be a lock that outlives its TTL.
                 var left = (await connection.SendAsync("PTTL", key!)).Number;
                 if (left != Gone)
                     left.ShouldBeInRange(0, (long)ttl.TotalMilliseconds, key);

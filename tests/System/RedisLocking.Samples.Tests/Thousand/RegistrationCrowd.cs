@@ -6,14 +6,14 @@ using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>The answer after which a client asks no more: registered, or registered already.</summary>
-/// <param name="Status">201 or 409, or a surprise.</param>
-/// <param name="UserId">Who was registered; null for all but 201.</param>
+/// <summary>Represents the response after which a client stops retrying.</summary>
+/// <param name="Status">201, 409, or an unexpected status.</param>
+/// <param name="UserId">The ID of the new user if the status is 201, and otherwise null.</param>
 internal sealed record FinalAnswer(HttpStatusCode Status, Guid? UserId);
 
 /// <summary>
-/// Clients behind a load balancer that takes turns. One whose server has gone, or that is told to come back, asks the next
-/// server, until it knows that its name is registered.
+/// Simulates clients behind a round-robin load balancer. After a connection failure or a retryable response, a client tries the next instance
+/// until it knows that its name is registered.
 /// </summary>
 internal sealed class RegistrationCrowd(IReadOnlyList<ApiProcess> servers, int requestsPerName)
 {
@@ -21,10 +21,10 @@ internal sealed class RegistrationCrowd(IReadOnlyList<ApiProcess> servers, int r
 
     private int _turn;
 
-    /// <summary>What no client expects of this API. Whoever met it asks no more.</summary>
+    /// <summary>Gets the unexpected responses and exceptions. A client stops after it receives one.</summary>
     public ConcurrentQueue<string> Surprises { get; } = [];
 
-    /// <summary>Sends all requests of all names at once.</summary>
+    /// <summary>Sends all requests for all names concurrently.</summary>
     public async Task<IReadOnlyList<FinalAnswer>> RegisterAsync(IEnumerable<string> names) =>
         await Task.WhenAll(names.SelectMany(name => Enumerable.Range(0, requestsPerName).Select(_ => RegisterAsync(name))));
 
@@ -58,12 +58,12 @@ internal sealed class RegistrationCrowd(IReadOnlyList<ApiProcess> servers, int r
                 return new FinalAnswer(response.StatusCode, null);
             }
 
-            // Some later than others, or they would all meet again.
+            // Add jitter so that the retries don't collide again.
             await Task.Delay(response.Headers.RetryAfter!.Delta!.Value * (1 + Random.Shared.NextDouble()));
         }
         catch (HttpRequestException) when (server.IsKilled)
         {
-            // The server has gone, perhaps in the middle of the answer: the next one knows.
+            // The instance was killed, possibly during the response, so try the next one.
         }
         catch (Exception surprise)
         {

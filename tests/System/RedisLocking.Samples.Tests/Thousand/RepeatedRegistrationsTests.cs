@@ -8,12 +8,12 @@ using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Clients that lose answers, and servers that are killed: each client reads the answer of its own registration, which happens once.</summary>
+/// <summary>Tests that each client registers once and receives its own response, even if responses are lost and instances are killed.</summary>
 public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, PostgresServerFixture postgres) : IAsyncLifetime
 {
     private const int AtOnce = 16;
 
-    // docs/contributing/development.md has the command for the full test.
+    // docs/contributing/development.md describes how to run the full-size test.
     private static readonly int Registrations = int.Parse(Environment.GetEnvironmentVariable("REGISTRATIONS") ?? "100", CultureInfo.InvariantCulture);
 
     private readonly string _keySpace = $"repeated-{Guid.NewGuid():N}";
@@ -34,7 +34,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         var (cutting, killing) = (site.CutAsync(over.Token), site.KillAsync(TimeSpan.FromSeconds(5), over.Token));
         var told = new Dictionary<string, Guid?>();
 
-        // Until a server was killed, however fast they are.
+        // Continue until at least one instance has been killed, even on a fast machine.
         while (told.Count < Registrations || site.Killed == 0)
         {
             string[] names = [.. Enumerable.Range(told.Count + 1, AtOnce).Select(number => $"User {number}")];
@@ -55,7 +55,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
     [Fact]
     public async Task An_answer_that_a_server_committed_before_it_was_killed_comes_from_the_next_server()
     {
-        // It accepts a connection and never answers, so the server stops between its commit and its answer.
+        // This listener accepts a connection and never responds, so the instance blocks between its commit and its response.
         using var silentPoints = new TcpListener(IPAddress.Loopback, 0);
         silentPoints.Start();
         var settings = Settings(new Uri($"http://{silentPoints.LocalEndpoint}"));

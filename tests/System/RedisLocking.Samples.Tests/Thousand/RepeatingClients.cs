@@ -7,8 +7,8 @@ using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Clients that send a registration with an idempotency key, and repeat it until they read an answer.</summary>
-/// <param name="site">The servers, of which any may answer.</param>
+/// <summary>Simulates clients that retry a registration with an idempotency key until they receive a response.</summary>
+/// <param name="site">The instances that receive the requests.</param>
 internal sealed class RepeatingClients(CutSite site) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
@@ -16,14 +16,14 @@ internal sealed class RepeatingClients(CutSite site) : IDisposable
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
     private int _repeated;
 
-    /// <summary>How many requests were sent after the first one of their client.</summary>
+    /// <summary>Gets the total number of retries.</summary>
     public int Repeated => _repeated;
 
-    /// <summary>Answers that no client expects. A client that gets one sends nothing more.</summary>
+    /// <summary>Gets the unexpected responses. A client stops after it receives one.</summary>
     public ConcurrentQueue<string> Surprises { get; } = [];
 
-    /// <summary>Registers the name once, whatever happens to the requests.</summary>
-    /// <returns>The id that the client was told, or null after a surprise.</returns>
+    /// <summary>Registers a name, retrying failed requests.</summary>
+    /// <returns>The user's ID, or null after an unexpected response.</returns>
     public async Task<Guid?> RegisterAsync(string name)
     {
         var key = Guid.NewGuid().ToString();
@@ -43,7 +43,7 @@ internal sealed class RepeatingClients(CutSite site) : IDisposable
                 if (response.StatusCode == HttpStatusCode.Created)
                     return (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id;
 
-                // Another attempt may still run, or hold a lock of a server that was killed.
+                // Another attempt might still be running, or a killed instance might still hold the lock.
                 if (response.StatusCode == HttpStatusCode.ServiceUnavailable || (response.StatusCode == HttpStatusCode.Conflict && await response.ProblemTypeAsync() == Problems.InProgressType))
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)));
@@ -55,7 +55,7 @@ internal sealed class RepeatingClients(CutSite site) : IDisposable
             }
             catch (Exception lost) when (lost is HttpRequestException or IOException or SocketException or TaskCanceledException)
             {
-                // The answer is lost: the client cannot know whether it is registered.
+                // The response was lost, so the client doesn't know whether it's registered.
                 await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(10, 50)));
             }
         }

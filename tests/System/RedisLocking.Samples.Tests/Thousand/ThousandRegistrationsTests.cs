@@ -7,9 +7,9 @@ using UserRegistration;
 namespace RedisLocking.Samples.Tests;
 
 /// <summary>
-/// 1,000 registrations of 50 names at two servers. Half way, with a registration of every other name between its look and its
-/// store, something breaks; the clients ask again until they know that their name is registered. Servers, Redis and
-/// PostgreSQL are processes.
+/// Sends 1,000 registrations for 50 names to two instances. A failure is injected halfway, while each remaining name has a registration between
+/// its check and its write. Clients retry until they know that their name is registered. The instances, Redis and PostgreSQL are separate
+/// processes.
 /// </summary>
 public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) : IAsyncLifetime
 {
@@ -52,7 +52,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
             if (redisIsRestarted)
                 await redis.RestartAsync();
 
-            // Long enough for the dead server's locks to run out, and for others to register the names of lost locks too.
+            // Wait until the killed instance's locks have expired, and other requests have acquired the locks that were lost.
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
@@ -76,7 +76,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         var rows = await _database.UsersAsync();
         rows.Select(row => row.UserName).ShouldBe(names, ignoreOrder: true);
 
-        // A server that is gone has not said what it stored, so that there may be fewer of these answers than users.
+        // A killed instance doesn't respond for the users that it stored, so there can be fewer 201 responses than users.
         answers.Length.ShouldBe(Names * RequestsPerName);
         answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.Created || answer.Status == HttpStatusCode.Conflict);
         var registered = answers.Select(answer => answer.UserId).OfType<Guid>().ToArray();

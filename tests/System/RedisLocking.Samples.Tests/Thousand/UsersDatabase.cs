@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>The registration's tables in a schema of their own, looked at and held up from beside the servers.</summary>
+/// <summary>Creates a dedicated schema for the registration tables, and lets tests read them and block writes.</summary>
 internal sealed class UsersDatabase : IAsyncDisposable
 {
     private readonly string _schema = $"t{Guid.NewGuid():N}";
@@ -19,20 +19,20 @@ internal sealed class UsersDatabase : IAsyncDisposable
         return database;
     }
 
-    /// <summary>For a server whose connections are to be told from the others'.</summary>
+    /// <summary>Returns a connection string whose application name identifies an instance.</summary>
     public string ConnectionStringOf(string server) => $"{_database.ConnectionString};Application Name={_schema}-{server}";
 
-    /// <summary>No user is stored until what this returns is disposed; looking goes on.</summary>
+    /// <summary>Blocks writes to the users table until the result is disposed. Reads aren't blocked.</summary>
     public async Task<IAsyncDisposable> HoldStoresAsync()
     {
         var connection = await _database.OpenConnectionAsync();
         await connection.BeginTransactionAsync();
         await using var hold = new NpgsqlCommand("LOCK TABLE users IN EXCLUSIVE MODE", connection);
         await hold.ExecuteNonQueryAsync();
-        return connection; // Its end is the transaction's.
+        return connection; // Disposing the connection rolls back the transaction.
     }
 
-    /// <summary>Returns when that many stores are held up, the name of the server with the most of them.</summary>
+    /// <summary>Waits until the specified number of writes are blocked, and returns the name of the instance with the most.</summary>
     public async Task<string> UntilStoresWaitAsync(int count)
     {
         IReadOnlyList<(string Server, long Stores)> waiting = [];

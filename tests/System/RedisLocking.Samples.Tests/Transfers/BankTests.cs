@@ -5,7 +5,7 @@ using Transfers.Orders;
 
 namespace RedisLocking.Samples.Tests.Transfers;
 
-/// <summary>Transfers whose process is killed between any two of its calls: another one finishes them, once.</summary>
+/// <summary>Tests that a transfer is completed exactly once, even if its process is killed between any two calls.</summary>
 public sealed class BankTests
 {
     private static readonly string[] Accounts = ["a", "b"];
