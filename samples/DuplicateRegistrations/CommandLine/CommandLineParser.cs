@@ -5,20 +5,20 @@ namespace DuplicateRegistrations.CommandLine;
 internal static class CommandLineParser
 {
     public const string HelpText = """
-        Fires bursts of identical registrations at several API servers at once, without the lock and with it.
-        Then clients lose their answers, and send their requests again with the same Idempotency-Key.
+        Sends bursts of identical registrations to multiple API servers, first without the lock and then with it.
+        Then clients disconnect before the response arrives, and retry with the same Idempotency-Key.
 
         Usage: dotnet run --project samples/DuplicateRegistrations [-- options]
 
           --servers N        API servers                               (1 to 16,    default 2)
           --users N          different users that register             (1 to 10000, default 20)
-          --requests N       identical requests per user, all at once  (1 to 1000,  default 50)
+          --requests N       identical concurrent requests per user    (1 to 1000,  default 50)
           --redis HOST:PORT  use this Redis, under keys of this run that are removed in the end
                              (default: a private redis-server; without that program, an embedded Garnet)
           --json             print one JSON object and nothing else
           --help             print this
 
-        Exit code: 0 with the lock every user was registered once and no lock was left, and every client got its answer; 1 not so, or something failed;
+        Exit code: 0 with the lock every user was registered once and no lock was left, and every client got its response; 1 not so, or something failed;
         2 the options are wrong; 130 stopped by Ctrl+C.
         """;
 

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Benchmarks.Baselines;
 
 /// <summary>
-/// What one writes by hand: <c>SET NX PX</c>, and a compare-and-delete. As lean as it can be: the script by its hash, the
-/// holder's id a number, no renewal, no deadline, and a token only on request.
+/// Implements a minimal hand-written lock with <c>SET NX PX</c> and a compare-and-delete script. It calls scripts by hash, uses a number as the
+/// holder ID, and has no automatic renewal or deadline. Fencing tokens are optional.
 /// </summary>
 internal sealed class RawLock
 {
@@ -14,7 +14,7 @@ internal sealed class RawLock
     private const string CompareAndDelete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
     private const string CompareAndExpire = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('PEXPIRE', KEYS[1], ARGV[2]) end return 0";
 
-    // The least that gives a token which still rises after the server has lost its last one.
+    // The simplest script whose fencing token still increases after the server loses the last token.
     private const string TakeWithToken = """
         if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 0 end
         local time = redis.call('TIME')
@@ -49,7 +49,7 @@ internal sealed class RawLock
 
     public Task<bool> TakeAsync(RedisKey key, RedisValue id) => _database.StringSetAsync(key, id, Ttl, When.NotExists);
 
-    /// <summary>Takes the lock and a fencing token in one script. Returns 0 if it is held.</summary>
+    /// <summary>Acquires the lock and a fencing token in one script. Returns 0 if the lock is held.</summary>
     public async Task<long> TakeWithTokenAsync(RedisKey key, RedisKey lastToken, RedisValue id) =>
         (long)await _database.ScriptEvaluateAsync(_takeWithToken, [key, lastToken], [id, (long)Ttl.TotalMilliseconds]);
 

@@ -2,7 +2,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Baselines;
 
-/// <summary>Renewal as peers do it: each held lock has a timer and a task, and each renewal is a call of its own.</summary>
+/// <summary>Renews a lock as other libraries do, with a timer and a task per lock and a separate call per renewal.</summary>
 internal sealed class TimerPerLease : IAsyncDisposable
 {
     private readonly RawLock _raw;
@@ -20,7 +20,7 @@ internal sealed class TimerPerLease : IAsyncDisposable
         _renewing = RenewAsync();
     }
 
-    /// <summary>Whether a renewal found the lock gone.</summary>
+    /// <summary>Gets whether a renewal found that the lock was lost.</summary>
     public bool IsLost { get; private set; }
 
     public static async Task<TimerPerLease> TakeAsync(RawLock raw, RedisKey key, TimeProvider time)
@@ -28,7 +28,7 @@ internal sealed class TimerPerLease : IAsyncDisposable
         var id = raw.NextId();
         return await raw.TakeAsync(key, id)
             ? new TimerPerLease(raw, key, id, time)
-            : throw new InvalidOperationException($"The key {key} of this run was taken already.");
+            : throw new InvalidOperationException($"The benchmark key {key} is already locked.");
     }
 
     public async ValueTask DisposeAsync()

@@ -6,8 +6,8 @@ using System.Text;
 namespace RedisLocking.Benchmarks.Baselines;
 
 /// <summary>
-/// What one writes by hand without a script: <c>WATCH</c>, <c>GET</c>, and <c>MULTI</c>, <c>SET</c>, <c>EXEC</c>, in two round trips. A watch is the connection's, so each worker has one of
-/// its own.
+/// Increments a counter without a script, in two round trips: <c>WATCH</c> and <c>GET</c>, then <c>MULTI</c>, <c>SET</c> and <c>EXEC</c>. A
+/// watch belongs to a connection, so each worker needs its own instance.
 /// </summary>
 internal sealed class WatchedCounter : IAsyncDisposable
 {
@@ -29,7 +29,7 @@ internal sealed class WatchedCounter : IAsyncDisposable
         return new WatchedCounter(new NetworkStream(socket, ownsSocket: true), key);
     }
 
-    /// <summary>Adds one; false: somebody else wrote meanwhile.</summary>
+    /// <summary>Increments the counter. Returns false if another client changed it concurrently.</summary>
     public async Task<bool> TryAddAsync()
     {
         await SendAsync(["WATCH", _key], ["GET", _key]);
@@ -69,6 +69,6 @@ internal sealed class WatchedCounter : IAsyncDisposable
     {
         var line = await _reader.ReadLineAsync();
         if (line != expected)
-            throw new InvalidOperationException($"Redis answered '{line}' instead of '{expected}'.");
+            throw new InvalidOperationException($"Redis replied '{line}' instead of '{expected}'.");
     }
 }

@@ -1,31 +1,31 @@
 namespace RedisLocking.Benchmarks.CommandLine;
 
-/// <summary>What to measure, and how.</summary>
+/// <summary>Represents the command-line options.</summary>
 internal sealed record BenchmarkOptions
 {
-    /// <summary>The names of the scenarios to run.</summary>
+    /// <summary>Gets the names of the scenarios to run.</summary>
     public IReadOnlyList<string> Scenarios { get; init; } = [];
 
-    /// <summary>The Redis to use, <c>HOST:PORT</c>; null: a private one.</summary>
+    /// <summary>Gets the Redis endpoint as <c>HOST:PORT</c>, or null to start a private server.</summary>
     public string? Redis { get; init; }
 
-    /// <summary>The Markdown page whose tables are replaced by the results; null: none.</summary>
+    /// <summary>Gets the path of the Markdown page to update with the results, or null.</summary>
     public string? Page { get; init; }
 
-    /// <summary>One JSON object per line instead of tables.</summary>
+    /// <summary>Gets whether to print one JSON object per line instead of tables.</summary>
     public bool Json { get; init; }
 
-    /// <summary>How often all that is compared takes turns.</summary>
+    /// <summary>Gets the number of rounds in which the participants alternate.</summary>
     public int Rounds { get; init; } = 4;
 
-    /// <summary>How many work at once, in the scenarios that let one choose; null: each scenario's own.</summary>
+    /// <summary>Gets the concurrency levels for the scenarios that support them, or null to use each scenario's defaults.</summary>
     public IReadOnlyList<int>? Workers { get; init; }
 
-    /// <summary>Shorter rounds, to see that everything runs; too short for figures that are quoted.</summary>
+    /// <summary>Gets whether to use short rounds, which verify that the scenarios run but don't produce reliable results.</summary>
     public bool Quick { get; init; }
 
     public bool Help { get; init; }
 }
 
-/// <summary>The command line is wrong; the message says what and how.</summary>
+/// <summary>The exception that is thrown when the command line is invalid.</summary>
 internal sealed class UsageException(string message) : Exception(message);

@@ -9,7 +9,7 @@ internal static class CommandLineParser
     private const string All = "all";
 
     public static string HelpText(IReadOnlyList<IScenario> scenarios) => $"""
-        Measures RedisLocking beside other packages and the raw commands of Redis, in turns.
+        Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.
 
         Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO… [options]
 
@@ -17,14 +17,14 @@ internal static class CommandLineParser
         {string.Join(Environment.NewLine, scenarios.Select(scenario => $"  {scenario.Name,-12}{Duration(scenario.Takes.TotalSeconds)}  {scenario.Summary}"))}
 
           --redis HOST:PORT  use this standalone Redis, under keys of this run (default: the redis-server of the PATH, started privately)
-          --rounds N         how often all that is compared takes turns     (1 to 100, default 4)
-          --workers N,N,…    how many work at once (1 to 4096 each), in pair, request and service (default 1,64) and refuse (default 1)
+          --rounds N         number of rounds for each participant          (1 to 100, default 4)
+          --workers N,N,…    concurrency levels (1 to 4096 each), in pair, request and service (default 1,64) and refuse (default 1)
           --quick            shorter rounds: shows that everything runs, not how fast
           --json             print one JSON object per line and nothing else
           --page FILE        also replace the tables of these scenarios in a Markdown page
           --help             print this
 
-        The times are those of two cores. docs/benchmarks.md says what each number means.
+        The durations are estimates for two cores. docs/benchmarks.md explains the results.
         Exit code: 0 measured; 1 something failed; 2 the options are wrong; 130 stopped by Ctrl+C.
         """;
 
@@ -50,7 +50,7 @@ internal static class CommandLineParser
         }
 
         if (options.Scenarios.Count == 0 && !options.Help)
-            throw new UsageException($"Name a scenario, or '{All}'.");
+            throw new UsageException($"Specify a scenario, or '{All}'.");
         return options;
     }
 

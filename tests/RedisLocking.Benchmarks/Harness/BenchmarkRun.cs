@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>What the scenarios of one run share: the server, the options, and keys that no other run uses.</summary>
+/// <summary>Holds the state that the scenarios of a run share: the server, the options, the worker processes and the key prefix.</summary>
 internal sealed class BenchmarkRun : IAsyncDisposable
 {
     public const int SharedProcesses = 4;
@@ -27,27 +27,27 @@ internal sealed class BenchmarkRun : IAsyncDisposable
 
     public BenchmarkOptions Options { get; }
 
-    /// <summary><c>host:port</c>.</summary>
+    /// <summary>Gets the Redis endpoint as <c>host:port</c>.</summary>
     public string Endpoint { get; }
 
-    /// <summary>A way to the server that takes 1 ms longer; null if the server is remote.</summary>
+    /// <summary>Gets a proxy that adds 1 ms of latency to the server, or null if the server is remote.</summary>
     public Network? Network { get; }
 
-    /// <summary>The default on a server of our own, whose keys are then as long as a user's.</summary>
+    /// <summary>Gets the key prefix. A private server uses the default prefix, so that keys have a realistic length.</summary>
     public string KeyPrefix { get; }
 
-    /// <summary>Cancelled by Ctrl+C.</summary>
+    /// <summary>Gets a token that is canceled by Ctrl+C.</summary>
     public CancellationToken Stop { get; }
 
     public static async Task<BenchmarkRun> StartAsync(BenchmarkOptions options, CancellationToken stop) =>
         new(options, options.Redis is null ? await RedisServer.StartAsync() : null, stop);
 
-    /// <summary>The longer of the two lengths, unless the run is to be quick.</summary>
+    /// <summary>Returns the duration of a turn, which is shorter with <c>--quick</c>.</summary>
     public TimeSpan Turn(double seconds, double quickSeconds) => TimeSpan.FromSeconds(Options.Quick ? quickSeconds : seconds);
 
     public Task<RedisClient> ConnectAsync() => RedisClient.OpenAsync(Endpoint);
 
-    /// <summary>Starts processes of this program, each with a connection and a provider of its own.</summary>
+    /// <summary>Starts worker processes, each with its own connection and lock provider.</summary>
     public async Task<WorkerPool> StartWorkersAsync(int processes, string? endpoint = null, IReadOnlyList<string>? quorum = null)
     {
         var pool = await WorkerPool.StartAsync(processes, new ConnectRequest(endpoint ?? Endpoint, KeyPrefix, quorum), Stop);
@@ -56,7 +56,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         return pool;
     }
 
-    /// <summary>Gives a new connection and provider to the processes that last as long as the run, and so stay warm. The run ends them.</summary>
+    /// <summary>Reconnects the shared worker processes, which stay warm for the whole run. The run disposes them.</summary>
     public async Task<WorkerPool> ConnectSharedWorkersAsync(string endpoint)
     {
         if (_shared is null)
@@ -66,7 +66,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         return _shared;
     }
 
-    /// <summary>How long the JIT compilers of this process and its living workers have worked.</summary>
+    /// <summary>Returns the total JIT compilation time of this process and its running workers.</summary>
     public async Task<TimeSpan> ReadCompilationTimeAsync()
     {
         var replies = await Task.WhenAll(_pools.Where(pool => !pool.IsDisposed).Select(pool => pool.AskAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
@@ -84,7 +84,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
             return;
         }
 
-        // All that a run leaves on a server which is not its own: locks are released, and queues end by their TTL.
+        // Delete the token counters from an external server. Locks are already released, and queues expire.
         await using var redis = await ConnectAsync();
         await redis.Database.KeyDeleteAsync([$"{KeyPrefix}:token", $"{KeyPrefix}:raw:token"]);
     }

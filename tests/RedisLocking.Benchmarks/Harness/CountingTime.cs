@@ -1,14 +1,14 @@
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>The system's time, and how many timers are made of it.</summary>
+/// <summary>Provides the system time and counts the timers that are created.</summary>
 internal sealed class CountingTime : TimeProvider
 {
     private long _created, _alive, _mostAlive;
 
-    /// <summary>How many timers were ever made.</summary>
+    /// <summary>Gets the total number of timers created.</summary>
     public long Created => Interlocked.Read(ref _created);
 
-    /// <summary>How many there were at most at one time since <see cref="ForgetMost"/>.</summary>
+    /// <summary>Gets the peak number of undisposed timers since the last call to <see cref="ForgetMost"/>.</summary>
     public long MostAlive => Interlocked.Read(ref _mostAlive);
 
     public void ForgetMost() => Interlocked.Exchange(ref _mostAlive, Interlocked.Read(ref _alive));

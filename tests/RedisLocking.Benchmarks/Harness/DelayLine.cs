@@ -5,8 +5,8 @@ using System.Runtime.InteropServices;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// Delivers each item a fixed time after it was added, in order, however many are on their way. It has a thread of its own, because the
-/// timers of .NET can be several milliseconds late, and because spinning would take a core from what is measured.
+/// Delivers each item in order after a fixed delay, regardless of how many are pending. It sleeps on a dedicated thread, because .NET timers
+/// can be milliseconds late and spinning would take a core from the benchmark.
 /// </summary>
 internal sealed class DelayLine<T> : IDisposable
 {
@@ -30,7 +30,7 @@ internal sealed class DelayLine<T> : IDisposable
 
     public void Add(T item) => _items.Add((Stopwatch.GetTimestamp(), item));
 
-    /// <summary>Returns when all items are delivered.</summary>
+    /// <summary>Waits until all items are delivered.</summary>
     public void Dispose()
     {
         _items.CompleteAdding();
@@ -39,7 +39,7 @@ internal sealed class DelayLine<T> : IDisposable
     }
 }
 
-/// <summary>Sleeps for less than a millisecond. Windows cannot, so there it only yields, and the caller spins.</summary>
+/// <summary>Sleeps with sub-millisecond precision. Windows doesn't support that, so there it only yields and the caller spins.</summary>
 internal static partial class ShortSleep
 {
     public static void For(TimeSpan time)

@@ -6,10 +6,10 @@ using System.Text;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>Puts and watches one key of etcd over gRPC, as its own client does, with the few messages that this needs.</summary>
+/// <summary>Implements a minimal gRPC client for etcd that can put and watch one key.</summary>
 internal sealed class EtcdClient(Uri address) : IDisposable
 {
-    // Numbers of fields in etcd's rpc.proto, each with the type of a text or message.
+    // The tags of the first two length-delimited fields in the messages of etcd's rpc.proto.
     private const byte FirstField = 0x0A, SecondField = 0x12;
     private const int FrameHeader = 5;
 
@@ -23,7 +23,7 @@ internal sealed class EtcdClient(Uri address) : IDisposable
         await response.Content.CopyToAsync(Stream.Null, stop);
     }
 
-    /// <summary>Returns the time when the watch has begun, and then that of each change.</summary>
+    /// <summary>Returns a timestamp when the watch starts, and then one for each change.</summary>
     public async IAsyncEnumerable<long> WatchAsync(string key, [EnumeratorCancellation] CancellationToken stop)
     {
         using var open = new OpenContent(Frame(Field(FirstField, Field(FirstField, Encoding.UTF8.GetBytes(key)))), stop);
@@ -48,12 +48,12 @@ internal sealed class EtcdClient(Uri address) : IDisposable
         return new HttpRequestMessage(HttpMethod.Post, method) { Content = content, Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact, Headers = { TE = { new("trailers") } } };
     }
 
-    // All texts here are shorter than 128 bytes.
+    // All contents are shorter than 128 bytes, so the length fits in one byte.
     private static byte[] Field(byte field, byte[] content) => [field, (byte)content.Length, .. content];
 
     private static byte[] Frame(byte[] message) => [0, 0, 0, 0, (byte)message.Length, .. message];
 
-    /// <summary>A request that stays open after its first message.</summary>
+    /// <summary>Represents a request body that stays open after its first message.</summary>
     private sealed class OpenContent(byte[] first, CancellationToken stop) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)

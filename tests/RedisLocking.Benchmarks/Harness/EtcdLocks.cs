@@ -3,18 +3,18 @@ using System.Text;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>Clients of etcd's JSON lock API. Each keeps one connection and one lease, so a pair takes two requests.</summary>
+/// <summary>Calls etcd's JSON lock API. Each client reuses one connection and one lease, so acquiring and releasing takes two requests.</summary>
 internal sealed class EtcdLocks(Uri address) : IDisposable
 {
-    // Longer than any run, so that no lease needs a renewal.
+    // The TTL is longer than any run, so no lease needs renewal.
     private const int LeaseSeconds = 86_400;
 
     private readonly ConcurrentDictionary<int, HttpConnection> _connections = new();
 
-    /// <summary>A client takes the lock, waiting for it if necessary, and releases it.</summary>
+    /// <summary>Acquires the lock for a client, waiting if necessary, and then releases it.</summary>
     public async Task PairAsync(int client, string name)
     {
-        // For the id 0, etcd would choose an id itself.
+        // Start at 1, because etcd generates an ID when it receives 0.
         var lease = client + 1;
         if (!_connections.TryGetValue(client, out var connection))
         {
@@ -35,7 +35,7 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
     private static async Task PostAsync(HttpConnection connection, string path, string json)
     {
         if ((await connection.SendAsync("POST", path, json)).Status is not 200 and var status)
-            throw new InvalidOperationException($"etcd answered {status} to {path}.");
+            throw new InvalidOperationException($"etcd returned {status} for {path}.");
     }
 
     private static string ReadKey(ReadOnlySpan<byte> answer)

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>An etcd of one member on loopback ports. It writes to memory where there is /dev/shm, as our Redis does.</summary>
+/// <summary>Runs a single-member etcd on loopback ports. Its data is in /dev/shm if available, so that, like Redis, it doesn't wait for a disk.</summary>
 internal sealed class EtcdServer : IAsyncDisposable
 {
     private const string Memory = "/dev/shm";
@@ -21,7 +21,7 @@ internal sealed class EtcdServer : IAsyncDisposable
 
     public Uri Address { get; }
 
-    /// <summary>Starts it, and returns when it answers. Null if etcd is not installed.</summary>
+    /// <summary>Starts etcd and waits until it's healthy. Returns null if etcd isn't installed.</summary>
     public static async Task<EtcdServer?> TryStartAsync(CancellationToken stop)
     {
         var directory = Directory.Exists(Memory) ? Path.Combine(Memory, Path.GetRandomFileName()) : Directory.CreateTempSubdirectory("etcd-").FullName;
@@ -45,7 +45,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         _ = process.StandardOutput.ReadToEndAsync(stop);
         var server = new EtcdServer(process, directory, new Uri(client));
         using var http = new HttpClient { BaseAddress = server.Address };
-        await Eventually.BecomesTrueAsync(() => AnswersAsync(http, stop), "etcd answers");
+        await Eventually.BecomesTrueAsync(() => AnswersAsync(http, stop), "etcd is healthy");
         return server;
     }
 

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>Five servers of our own that know nothing of one another, and a provider that asks a majority of them.</summary>
+/// <summary>Runs five independent Redis servers and a quorum lock provider that uses them.</summary>
 internal sealed class FiveServers : IAsyncDisposable
 {
     private readonly RedisServer[] _servers;
@@ -24,7 +24,7 @@ internal sealed class FiveServers : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>As another process would.</summary>
+    /// <summary>Creates a separate quorum provider for the servers.</summary>
     public static RedisQuorumLockProvider Open(IReadOnlyList<string> endpoints) =>
         new(new RedisLockOptions { Quorum = [.. endpoints], OperationDeadline = TimeSpan.FromSeconds(10) });
 

@@ -4,11 +4,11 @@ using System.Text;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>What a server answered, as far as a load generator looks at it.</summary>
+/// <summary>Represents the parts of an HTTP response that the load generator needs.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct HttpAnswer(int Status, string? Location)
 {
-    /// <summary>Reads it; false: not all of it has come.</summary>
+    /// <summary>Parses a response. Returns false if it's incomplete.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out HttpAnswer answer)
     {
         answer = default;

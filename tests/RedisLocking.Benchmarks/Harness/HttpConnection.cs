@@ -5,8 +5,8 @@ using System.Text;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// One connection over which one request at a time is sent, as load generators do it: a full HTTP client takes as much of these cores as the
-/// service does, and would be what is measured.
+/// Implements a minimal HTTP connection that sends one request at a time. A full HTTP client would use as much CPU as the service, and would
+/// distort the results.
 /// </summary>
 internal sealed class HttpConnection : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class HttpConnection : IDisposable
 
     private HttpConnection(string host) => _host = host;
 
-    /// <summary>The headers and the body of the last answer. The next request overwrites them.</summary>
+    /// <summary>Gets the headers and body of the last response. The next request overwrites them.</summary>
     public ReadOnlySpan<byte> LastAnswer => _answer.AsSpan(0, _length);
 
     public static async Task<HttpConnection> OpenAsync(Uri address)
@@ -27,7 +27,7 @@ internal sealed class HttpConnection : IDisposable
         return connection;
     }
 
-    /// <summary>Sends a request and reads its answer.</summary>
+    /// <summary>Sends a request and reads its response.</summary>
     public async Task<HttpAnswer> SendAsync(string method, string path, string json = "")
     {
         var body = json.Length == 0 ? "" : "Content-Type: application/json\r\n";

@@ -4,8 +4,8 @@ using System.Numerics;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// Counts of durations, in buckets that are at most 1/128 of their value wide: millions of samples cost no memory, and
-/// those of several processes can be added up. For one thread at a time.
+/// Counts durations in buckets whose width is at most 1/128 of their value. Memory use is constant, and histograms from multiple processes can
+/// be merged. This type isn't thread-safe.
 /// </summary>
 internal sealed class LatencyHistogram
 {
@@ -26,7 +26,7 @@ internal sealed class LatencyHistogram
 
     public long Count => _counts.Sum();
 
-    /// <summary>Counts a duration in ticks of <see cref="Stopwatch"/>.</summary>
+    /// <summary>Records a duration in <see cref="Stopwatch"/> ticks.</summary>
     public void Add(long ticks) => _counts[Bucket(Math.Max(ticks, 0))]++;
 
     public void Add(LatencyHistogram other)
@@ -35,11 +35,11 @@ internal sealed class LatencyHistogram
             _counts[bucket] += other._counts[bucket];
     }
 
-    /// <summary>The buckets that are not empty, to send to another process.</summary>
+    /// <summary>Returns the nonempty buckets, for sending to another process.</summary>
     public Dictionary<int, long> ToSparse() =>
         Enumerable.Range(0, _counts.Length).Where(bucket => _counts[bucket] > 0).ToDictionary(bucket => bucket, bucket => _counts[bucket]);
 
-    /// <summary>The duration that the fraction of samples does not exceed.</summary>
+    /// <summary>Returns a percentile in microseconds. The fraction is from 0 to 1.</summary>
     public double Microseconds(double fraction)
     {
         var left = Math.Max(1, (long)Math.Ceiling(fraction * Count));
@@ -50,7 +50,7 @@ internal sealed class LatencyHistogram
                 return Value(bucket) * 1e6 / Stopwatch.Frequency;
         }
 
-        throw new InvalidOperationException("Nothing was measured, so there is no percentile of it.");
+        throw new InvalidOperationException("Cannot compute a percentile without samples.");
     }
 
     private static int Bucket(long ticks)

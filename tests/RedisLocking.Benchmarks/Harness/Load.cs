@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>What workers got done in one turn.</summary>
-/// <param name="Operations">How many operations.</param>
-/// <param name="PerSecond">How many in a second.</param>
-/// <param name="BytesEach">What the process allocated for each of them.</param>
+/// <summary>Represents the result of one turn.</summary>
+/// <param name="Operations">The number of completed operations.</param>
+/// <param name="PerSecond">The operations per second.</param>
+/// <param name="BytesEach">The bytes that the process allocated per operation.</param>
 internal sealed record LoadResult(long Operations, double PerSecond, double BytesEach);
 
-/// <summary>The time of one turn; workers look at it before each operation.</summary>
+/// <summary>Tracks the remaining time of a turn. Workers check it before each operation.</summary>
 internal readonly struct TurnClock(TimeSpan length)
 {
     private readonly long _end = Stopwatch.GetTimestamp() + (long)(length.TotalSeconds * Stopwatch.Frequency);
@@ -16,19 +16,19 @@ internal readonly struct TurnClock(TimeSpan length)
     public bool IsRunning => Stopwatch.GetTimestamp() < _end;
 }
 
-/// <summary>Runs workers at once for the time of a turn.</summary>
+/// <summary>Runs workers concurrently for one turn.</summary>
 internal static class Load
 {
-    // The raw commands have no deadline of their own.
+    // Limits the wait after a turn, because the raw commands have no deadline.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <param name="workers">How many run at once.</param>
-    /// <param name="length">When a worker starts its last operation, at the latest.</param>
+    /// <param name="workers">The number of concurrent workers.</param>
+    /// <param name="length">The time after which workers start no more operations.</param>
     /// <param name="work">
-    /// One worker, by its number: repeats its operation while the clock runs, and returns how often. The loop is the
-    /// worker's own, so that the harness allocates nothing for an operation.
+    /// Runs the worker with the given index until the clock stops, and returns its number of operations. The worker
+    /// contains the loop, so that the harness allocates nothing per operation.
     /// </param>
-    /// <param name="stop">Leaves the workers to themselves.</param>
+    /// <param name="stop">Stops waiting for the workers.</param>
     public static async Task<LoadResult> RunAsync(int workers, TimeSpan length, Func<int, TurnClock, Task<long>> work, CancellationToken stop)
     {
         var bytesBefore = GC.GetTotalAllocatedBytes(precise: true);

@@ -6,9 +6,8 @@ using System.Net.Sockets;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// A proxy in front of a local server that adds 1 ms to each round trip. It delays only the way to the server, which clients cannot
-/// tell from half of the delay each way. Unlike the proxy of the tests, it reads on during a delay, so calls overlap as in a real network.
-/// It uses no thread of the pool.
+/// Adds 1 ms to each round trip to a local server. Only requests are delayed, which clients can't distinguish from half the delay in each
+/// direction. Unlike the test proxy, it keeps reading during a delay, so calls overlap as on a real network. It uses no thread pool threads.
 /// </summary>
 internal sealed class Network : IDisposable
 {
@@ -28,10 +27,10 @@ internal sealed class Network : IDisposable
         _accepting = StartThread(() => Accept(serverPort));
     }
 
-    /// <summary><c>127.0.0.1:port</c>.</summary>
+    /// <summary>Gets the proxy's endpoint as <c>127.0.0.1:port</c>.</summary>
     public string Endpoint { get; }
 
-    /// <summary>Returns null for a remote server, which has a network already.</summary>
+    /// <summary>Starts the proxy. Returns null for a remote server, which already has network latency.</summary>
     public static Network? TryStart(string endpoint)
     {
         var colon = endpoint.LastIndexOf(':');
@@ -63,7 +62,7 @@ internal sealed class Network : IDisposable
         }
     }
 
-    // The last chunk is empty and passes the end of the stream on.
+    // The last chunk is empty, which forwards the end of the stream.
     private static void Read(Socket from, Action<byte[], int> forward)
     {
         int length;
@@ -87,7 +86,7 @@ internal sealed class Network : IDisposable
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
         {
-            // The receiver is gone. The other connections go on.
+            // The receiver has disconnected. Other connections are unaffected.
         }
 
         ArrayPool<byte>.Shared.Return(chunk.Buffer);
@@ -105,7 +104,7 @@ internal sealed class Network : IDisposable
             }
             catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
             {
-                // Dispose ends the threads by closing their sockets.
+                // Dispose stops the threads by closing their sockets.
             }
         });
         thread.IsBackground = true;

@@ -3,10 +3,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>A connection. Every one of a run has the same settings, ours and the baselines'.</summary>
+/// <summary>Represents a Redis connection. All participants use the same connection settings.</summary>
 internal sealed class RedisClient : IAsyncDisposable
 {
-    // A machine that is busy with something else makes figures worse, and must not end the run.
+    // The deadline is long so that a busy machine worsens the results instead of failing the run.
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
     private RedisClient(ConnectionMultiplexer connection) => Connection = connection;
@@ -19,17 +19,17 @@ internal sealed class RedisClient : IAsyncDisposable
     {
         var options = ConfigurationOptions.Parse(endpoint);
         options.ClientName = "RedisLocking.Benchmarks";
-        // INFO counts the commands, and the client sends it in this mode only.
+        // The harness counts commands with INFO, which the client allows only in admin mode.
         options.AllowAdmin = true;
         options.ConnectTimeout = 10_000;
         options.SyncTimeout = 30_000;
         return new RedisClient(await ConnectionMultiplexer.ConnectAsync(options));
     }
 
-    /// <summary>A provider on this connection, which baselines use too.</summary>
+    /// <summary>Creates a lock provider on this connection, which the baselines also use.</summary>
     public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
     {
-        // The turns are those of AddRedisLocks.
+        // MaxTurn has the value that AddRedisLocks uses.
         var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, MaxTurn = TimeSpan.FromMilliseconds(25) };
         configure?.Invoke(options);
         return new RedisLockProvider(Connection, options, time);
@@ -37,10 +37,10 @@ internal sealed class RedisClient : IAsyncDisposable
 
     public RedisVersionedStore OpenStore(string keyPrefix) => new(Connection, new RedisStoreOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline });
 
-    /// <summary>The fields of a section of <c>INFO</c>.</summary>
+    /// <summary>Returns the fields of an <c>INFO</c> section.</summary>
     public async Task<Dictionary<string, string>> ReadInfoAsync(string section) =>
         (await Connection.GetServers()[0].InfoAsync(section)).SelectMany(fields => fields).ToDictionary();
 
-    /// <summary>Closes the connection. On a thread of its own: closing waits for the client's reader, on which awaits go on.</summary>
+    /// <summary>Closes the connection on another thread. Closing waits for the client's reader thread, which might be running the caller.</summary>
     public ValueTask DisposeAsync() => new(Task.Run(Connection.Dispose));
 }

@@ -3,23 +3,23 @@ using System.Diagnostics;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// Lets candidates take turns, so that whatever else the machine does meets all of them. Each begins a round as often as
-/// the others do. Turns count only when the processes are warm, because .NET compiles busy code again during its first seconds.
+/// Runs candidates in alternating turns, so that background load affects them equally. The starting candidate rotates. Turns are measured only
+/// after a warm-up, because .NET recompiles hot code during its first seconds.
 /// </summary>
 internal static class Rounds
 {
-    // A candidate is warm when the JIT compilers of all processes together work for less than this share of its turns.
+    // A candidate is warm when the total JIT time of all processes is less than this fraction of its running time.
     private const double QuietShare = 0.05;
 
-    // The runtime waits for 100 ms without new code before it optimizes, so a shorter look can find it quiet too early.
+    // The runtime optimizes only after 100 ms without new code, so a shorter sample could end the warm-up too early.
     private static readonly TimeSpan ShortestLook = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LongestWarmUp = TimeSpan.FromSeconds(20);
 
-    /// <summary>The results, by candidate and round.</summary>
+    /// <summary>Runs one turn per round, and returns the results by candidate and round.</summary>
     public static Task<IReadOnlyList<T>[]> AlternateAsync<T>(this BenchmarkRun run, params Func<Task<T>>[] candidates) =>
         run.AlternateAsync(turnsInRound: 1, candidates);
 
-    /// <summary>The results, by candidate and turn.</summary>
+    /// <summary>Runs multiple turns per round, and returns the results by candidate and turn.</summary>
     public static async Task<IReadOnlyList<T>[]> AlternateAsync<T>(this BenchmarkRun run, int turnsInRound, params Func<Task<T>>[] candidates)
     {
         await WarmUpAsync(run, candidates);
@@ -72,7 +72,7 @@ internal static class Rounds
     private static Task<T> TakeTurnAsync<T>(Func<Task<T>> candidate, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
-        // No candidate pays for the garbage of the one before it.
+        // Collect garbage first, so that no candidate pays for the previous one's allocations.
         GC.Collect();
         GC.WaitForPendingFinalizers();
         return candidate();

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>What a run's figures depend on.</summary>
+/// <summary>Describes the hardware, software versions and latency of a run.</summary>
 internal static class RunDescription
 {
     public static async Task<string> ReadAsync(BenchmarkRun run)
@@ -30,7 +30,7 @@ internal static class RunDescription
         ? $"; with the network {await PingAsync(run, far, callers: 1):0.00} ms, and {await PingAsync(run, far, callers: 64):0.00} ms for each of 64 callers at once"
         : "";
 
-    // The median in milliseconds.
+    // Returns the median PING time in milliseconds.
     private static async Task<double> PingAsync(BenchmarkRun run, string endpoint, int callers)
     {
         const int pingsEach = 300;
@@ -57,7 +57,7 @@ internal static class RunDescription
         return model?[(model.IndexOf(':') + 1)..].Trim() ?? RuntimeInformation.ProcessArchitecture.ToString();
     }
 
-    // The version that a package names is in its assembly's informational one, before the commit.
+    // The informational version is the package version followed by "+" and the commit.
     private static string Package<T>(string name) =>
         $"{name} {typeof(T).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]}";
 }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// How many commands a server has run, by INFO commandstats: those that clients sent, and those that scripts ran; and how long the scripts took. What the
-/// harness and the client's heartbeat send is left out.
+/// Represents counts from INFO commandstats: all commands, including those that scripts run, and the number and duration of script calls.
+/// Commands from the harness and the client's heartbeat are excluded.
 /// </summary>
 internal sealed record ServerCommands(long All, long Scripts, long ScriptMicroseconds)
 {

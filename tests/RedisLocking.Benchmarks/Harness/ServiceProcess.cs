@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>The lock service as a process of its own, and its clients, each with a connection.</summary>
+/// <summary>Runs the lock service as a separate process, with one HTTP connection per client.</summary>
 internal sealed class ServiceProcess : IAsyncDisposable
 {
     private readonly Process _process;
@@ -16,7 +16,7 @@ internal sealed class ServiceProcess : IAsyncDisposable
         _address = new Uri(address);
     }
 
-    /// <summary>Starts it before the Redis at the address, and returns when it answers.</summary>
+    /// <summary>Starts the service for a Redis endpoint, and waits until it's listening.</summary>
     public static async Task<ServiceProcess> StartAsync(string redis, string keyPrefix)
     {
         string[] arguments =
@@ -35,29 +35,29 @@ internal sealed class ServiceProcess : IAsyncDisposable
             }
         }
 
-        throw new InvalidOperationException("The lock service has ended before it listened.");
+        throw new InvalidOperationException("The lock service exited before it started listening.");
     }
 
-    /// <summary>A client takes the lock, waiting up to a minute for it if it waits at all, and releases it.</summary>
+    /// <summary>Acquires and releases a lock for a client. If <paramref name="waits"/> is true, the request waits up to one minute.</summary>
     public async Task PairAsync(int client, string name, bool waits)
     {
         var connection = await ConnectAsync(client);
         var granted = await connection.SendAsync("POST", $"/v1/locks/{name}", waits ? """{"wait":"60s"}""" : "");
         if (granted.Location is not { } lease)
-            throw new InvalidOperationException($"The lock service answered {granted.Status}.");
+            throw new InvalidOperationException($"The lock service returned {granted.Status} for an acquire request.");
         var released = await connection.SendAsync("DELETE", lease);
         if (released.Status != 204)
-            throw new InvalidOperationException($"The lock service answered {released.Status} to a release.");
+            throw new InvalidOperationException($"The lock service returned {released.Status} for a release request.");
     }
 
-    /// <summary>A client sends two requests for which the service does nothing but answer.</summary>
+    /// <summary>Sends two health check requests, which measure the HTTP overhead alone.</summary>
     public async Task SendTwoEmptyAsync(int client)
     {
         var connection = await ConnectAsync(client);
         for (var request = 0; request < 2; request++)
         {
             if ((await connection.SendAsync("GET", "/healthz")).Status is not 200 and var status)
-                throw new InvalidOperationException($"The lock service answered {status} to an empty request.");
+                throw new InvalidOperationException($"The lock service returned {status} for a health check.");
         }
     }
 

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>The moment at which several processes start a turn, in ticks of <see cref="Stopwatch"/>.</summary>
+/// <summary>Lets multiple processes start a turn at the same <see cref="Stopwatch"/> timestamp.</summary>
 internal static class SharedStart
 {
-    // Every process has its request by then.
+    // This is enough time for every process to receive its request.
     private static readonly TimeSpan Ahead = TimeSpan.FromMilliseconds(100);
 
     public static long Soon() => Add(Stopwatch.GetTimestamp(), Ahead);

@@ -6,12 +6,12 @@ internal static class Statistics
 
     public static double Median<T>(this IEnumerable<T> values, Func<T, double> of) => values.Select(of).Median();
 
-    /// <summary>The value that the fraction of values does not exceed, by linear interpolation between neighbours.</summary>
+    /// <summary>Returns a percentile, using linear interpolation between adjacent values. The fraction is from 0 to 1.</summary>
     public static double Percentile(this IEnumerable<double> values, double fraction)
     {
         var sorted = values.Order().ToArray();
         if (sorted.Length == 0)
-            throw new InvalidOperationException("Nothing was measured, so there is no percentile of it.");
+            throw new InvalidOperationException("Cannot compute a percentile without samples.");
 
         var place = fraction * (sorted.Length - 1);
         var below = (int)place;

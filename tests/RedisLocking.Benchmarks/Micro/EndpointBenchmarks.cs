@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.Benchmarks.Micro;
 
-/// <summary>What a request without a lock pays for <c>UseLocking</c> in its pipeline: 0 bytes, so no async frame either.</summary>
+/// <summary>Measures the overhead of <c>UseLocking</c> for an endpoint without a lock. It should allocate nothing, not even an async state machine.</summary>
 public class UnlockedEndpointBenchmarks
 {
     private readonly HttpContext _request = Endpoints.WithLocking.Request("some metadata");
@@ -15,7 +15,7 @@ public class UnlockedEndpointBenchmarks
     public Task Baseline() => Endpoints.Plain.Pipeline(_request);
 }
 
-/// <summary>What the middleware costs under a lock in memory, beside the same lock and endpoint without it.</summary>
+/// <summary>Compares the locking middleware with acquiring the same in-memory lock directly.</summary>
 public class LockedEndpointBenchmarks
 {
     private readonly HttpContext _request = Endpoints.WithLocking.Request(new LockedAttribute("order:{id}"));

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Benchmarks.Micro;
 
-/// <summary>A pipeline that ends in an endpoint which does nothing, with <c>UseLocking</c> in it or without, and locks in memory.</summary>
+/// <summary>Builds a pipeline with an empty endpoint and in-memory locks, with or without <c>UseLocking</c>.</summary>
 internal sealed class Endpoints
 {
     public static readonly Endpoints WithLocking = new(locking: true);
@@ -27,7 +27,7 @@ internal sealed class Endpoints
 
     public ILockProvider Locks { get; }
 
-    /// <summary>A request for which routing has found an endpoint.</summary>
+    /// <summary>Creates a request that has already been routed to an endpoint.</summary>
     public HttpContext Request(params object[] metadata)
     {
         var context = new DefaultHttpContext { RequestServices = _services };

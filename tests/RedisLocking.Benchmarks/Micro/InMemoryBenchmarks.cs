@@ -4,7 +4,7 @@ namespace RedisLocking.Benchmarks.Micro;
 
 #pragma warning disable CA1822 // BenchmarkDotNet calls instance methods.
 
-/// <summary>Acquire and release in memory, beside a semaphore.</summary>
+/// <summary>Compares acquiring and releasing an in-memory lock with <see cref="SemaphoreSlim"/>.</summary>
 public class InMemoryBenchmarks
 {
     private static readonly InMemoryLockProvider Locks = new();

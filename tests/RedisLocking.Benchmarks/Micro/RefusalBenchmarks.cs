@@ -5,7 +5,7 @@ namespace RedisLocking.Benchmarks.Micro;
 
 #pragma warning disable CA1822 // BenchmarkDotNet calls instance methods.
 
-/// <summary>A refusal by a lock that this process holds, beside a semaphore that is taken.</summary>
+/// <summary>Compares a failed attempt on a lock that this process holds with one on an unavailable <see cref="SemaphoreSlim"/>.</summary>
 public class RefusalBenchmarks
 {
     private static readonly SemaphoreSlim Taken = new(0);

@@ -4,7 +4,7 @@ namespace RedisLocking.Benchmarks.Micro;
 
 #pragma warning disable CA1822 // BenchmarkDotNet calls instance methods.
 
-/// <summary>A request that is sent under its lock in memory, beside the same lock around a request without the attribute.</summary>
+/// <summary>Compares a <c>[Locked]</c> MediatR request with acquiring the same in-memory lock directly.</summary>
 public class LockedRequestBenchmarks
 {
     [Benchmark]
@@ -18,7 +18,7 @@ public class LockedRequestBenchmarks
     }
 }
 
-/// <summary>What a request without a lock pays for the behavior in its pipeline, beside a pipeline without it.</summary>
+/// <summary>Measures the overhead of the locking behavior for a MediatR request without a lock.</summary>
 public class UnlockedRequestBenchmarks
 {
     [Benchmark]

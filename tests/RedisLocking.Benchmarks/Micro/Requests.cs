@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Benchmarks.Micro;
 
-/// <summary>An application with MediatR and locks in memory, with the behavior or without it.</summary>
+/// <summary>Builds a MediatR application with in-memory locks, with or without the locking behavior.</summary>
 internal sealed class Requests
 {
     public static readonly Requests WithBehavior = new(locking: true);

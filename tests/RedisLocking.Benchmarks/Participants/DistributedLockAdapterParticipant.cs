@@ -3,7 +3,7 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>This library through the interfaces of DistributedLock, called like <see cref="DistributedLockParticipant"/>.</summary>
+/// <summary>Measures this library through the DistributedLock interfaces, with the same calls as <see cref="DistributedLockParticipant"/>.</summary>
 internal sealed class DistributedLockAdapterParticipant(IDistributedLockProvider provider) : IParticipant
 {
     public string Name => "adapter for DistributedLock";

@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Benchmarks.Participants;
 
 /// <summary>
-/// The package DistributedLock.Redis, used as its documentation shows it: a lock made from its name on the application's database.
-/// The defaults are a TTL of 30 s, and a random pause of 10 to 800 ms between two tries of a waiter.
+/// Measures DistributedLock.Redis as its documentation uses it, by creating a lock from its name on the application's database. By default, the
+/// TTL is 30 seconds and a waiter sleeps for a random 10 to 800 ms between attempts.
 /// </summary>
 internal sealed class DistributedLockParticipant(IDatabase database, string keyPrefix, LockKind kind, bool hasShortPauses) : IWaitingParticipant
 {

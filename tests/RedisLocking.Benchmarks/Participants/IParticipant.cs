@@ -2,22 +2,22 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>A way to lock that is compared with others.</summary>
+/// <summary>Represents a lock implementation in a comparison.</summary>
 internal interface IParticipant
 {
-    /// <summary>Its name in the tables.</summary>
+    /// <summary>Gets the name that appears in the result tables.</summary>
     string Name { get; }
 
-    /// <summary>Prepares one worker, which tries its locks in turn without waiting, releases those that it gets, and returns how often it tried.</summary>
-    /// <param name="names">The worker's locks.</param>
-    /// <param name="areFree">Whether it gets them. If a lock answers otherwise, the worker throws.</param>
-    /// <remarks>Each participant has a loop of its own, because a shared one would allocate something for each operation.</remarks>
+    /// <summary>Creates a worker that tries each lock in turn without waiting, releases those that it acquires, and returns the number of attempts.</summary>
+    /// <param name="names">The worker's lock names.</param>
+    /// <param name="areFree">Whether the attempts are expected to succeed. The worker throws on any other result.</param>
+    /// <remarks>Each participant has its own loop, because a shared loop would allocate for each operation.</remarks>
     Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree);
 }
 
-/// <summary>A participant that can wait for a lock.</summary>
+/// <summary>Represents a participant that can wait for a lock.</summary>
 internal interface IWaitingParticipant : IParticipant
 {
-    /// <summary>Waits for the lock. Disposing of the result releases it.</summary>
+    /// <summary>Waits for the lock. Disposing the result releases it.</summary>
     ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken);
 }

@@ -1,11 +1,11 @@
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>What a participant acquires under a name.</summary>
+/// <summary>Specifies the kind of lock that a participant acquires.</summary>
 internal enum LockKind
 {
     Mutex,
 
-    /// <summary>One permit of a semaphore that has <see cref="ParticipantSet.Permits"/>.</summary>
+    /// <summary>One permit of a semaphore with <see cref="ParticipantSet.Permits"/> permits.</summary>
     Permit,
 
     Read,

@@ -3,16 +3,16 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>All participants that can wait for a lock, on one connection.</summary>
+/// <summary>Provides all participants that can wait for a lock, on one shared connection.</summary>
 internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, RawLock raw, string keyPrefix) : IAsyncDisposable
 {
     public const int Permits = 5;
 
-    /// <summary>The libraries that have semaphores, readers and writers, in the order of the tables.</summary>
+    /// <summary>The libraries that support semaphores and reader-writer locks, in table order.</summary>
     public static readonly IReadOnlyList<string> WithPermits =
         [RedisLockingParticipant.Title, DistributedLockParticipant.Title, DistributedLockParticipant.ShortPausesTitle];
 
-    /// <summary>The libraries that have mutexes.</summary>
+    /// <summary>The libraries that support mutexes.</summary>
     public static readonly IReadOnlyList<string> WithMutexes = [.. WithPermits, RedLockParticipant.Title, RedLockParticipant.ShortPausesTitle];
 
     private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>The raw commands of <see cref="RawLock"/>. To wait, it tries again every 10 ms.</summary>
+/// <summary>Measures the raw commands of <see cref="RawLock"/>. A waiter polls every 10 ms.</summary>
 internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingParticipant
 {
     public const string Title = "raw commands";

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>The raw commands of <see cref="RawLock"/> with a fencing token for each lock. The difference to <see cref="RawParticipant"/> is the price of the token.</summary>
+/// <summary>Measures <see cref="RawLock"/> with fencing tokens. The difference from <see cref="RawParticipant"/> is the cost of the token.</summary>
 internal sealed class RawTokenParticipant(RawLock raw, string keyPrefix) : IParticipant
 {
     private readonly RedisKey _lastToken = $"{keyPrefix}:raw:token";

@@ -3,7 +3,7 @@ using RedLockNet;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>This library through the interfaces of RedLock.net, called like <see cref="RedLockParticipant"/>.</summary>
+/// <summary>Measures this library through the RedLock.net interfaces, with the same calls as <see cref="RedLockParticipant"/>.</summary>
 internal sealed class RedLockAdapterParticipant(IDistributedLockFactory factory) : IParticipant
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);

@@ -7,14 +7,15 @@ using StackExchange.Redis;
 namespace RedisLocking.Benchmarks.Participants;
 
 /// <summary>
-/// The package RedLock.net, used as its documentation shows it: one factory on the application's connection. By default it tries three times, with random
-/// pauses of up to 400 ms, before it reports that a lock is held. With short pauses it tries once, and a waiter tries again after 10 ms, which is its minimum.
+/// Measures RedLock.net as its documentation uses it, with one factory on the application's connection. By default, it makes three attempts
+/// with random pauses of up to 400 ms before it reports that a lock is held. With short pauses, it makes one attempt, and a waiter retries
+/// after the minimum of 10 ms.
 /// </summary>
 internal sealed class RedLockParticipant(ConnectionMultiplexer connection, string keyPrefix, bool hasShortPauses) : IWaitingParticipant, IDisposable
 {
     public const string Title = "RedLock.net", ShortPausesTitle = "RedLock.net, 10 ms";
 
-    // There are no defaults for these two: they are the values of the documentation's examples.
+    // RedLock.net has no defaults for these two settings, so they come from the examples in its documentation.
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
     private readonly TimeSpan _retry = TimeSpan.FromMilliseconds(hasShortPauses ? 10 : 1000);
 

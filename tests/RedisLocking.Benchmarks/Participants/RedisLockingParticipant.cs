@@ -3,7 +3,7 @@ using RedisLocking.Benchmarks.Workers;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>This library. The lock is made from its name each time, as a request's handler does it.</summary>
+/// <summary>Measures this library. Each operation creates the lock from its name, as a request handler does.</summary>
 internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind = LockKind.Mutex) : IWaitingParticipant
 {
     public const string Title = "RedisLocking";

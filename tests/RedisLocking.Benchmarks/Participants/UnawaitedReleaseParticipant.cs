@@ -4,7 +4,9 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>DistributedLock with a caller that does not await the disposal. Neither peer has an option like <c>ReleaseInBackground</c>, and this comes closest.</summary>
+/// <summary>
+/// Measures DistributedLock without awaiting the release, which is the closest equivalent of <c>ReleaseInBackground</c> in the other libraries.
+/// </summary>
 internal sealed class UnawaitedReleaseParticipant(IDatabase database, string keyPrefix) : IParticipant
 {
     public string Name => $"{DistributedLockParticipant.Title}, not awaited";

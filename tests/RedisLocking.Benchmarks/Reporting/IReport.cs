@@ -1,6 +1,6 @@
 namespace RedisLocking.Benchmarks.Reporting;
 
-/// <summary>Prints measurements, each as soon as it exists or all of a scenario together.</summary>
+/// <summary>Prints measurements, either individually or at the end of each scenario.</summary>
 internal interface IReport
 {
     void Begin(string scenario);

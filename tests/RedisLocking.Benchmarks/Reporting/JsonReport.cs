@@ -4,10 +4,10 @@ using System.Text.Json;
 
 namespace RedisLocking.Benchmarks.Reporting;
 
-/// <summary>For programs: one object a line for each participant of each case.</summary>
+/// <summary>Prints one line of JSON for each participant in each case.</summary>
 internal sealed class JsonReport(TextWriter output) : IReport
 {
-    // The output is no HTML, so quotes and arrows need no escapes.
+    // The output isn't embedded in HTML, so it doesn't need HTML escaping.
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public void Begin(string scenario)

@@ -2,9 +2,9 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Reporting;
 
-/// <summary>One case of a scenario, with the figures of everything that was measured in it. The others are compared with the first.</summary>
-/// <param name="Scenario">The scenario's name.</param>
-/// <param name="Case">What differs from the scenario's other cases.</param>
+/// <summary>Represents the results of all participants in one case of a scenario. Ratios are relative to the first participant.</summary>
+/// <param name="Scenario">The name of the scenario.</param>
+/// <param name="Case">The name of the case.</param>
 /// <param name="Unit">The unit of <see cref="Result.Value"/>.</param>
 internal sealed record Measurement(string Scenario, string Case, string Unit)
 {
@@ -12,18 +12,18 @@ internal sealed record Measurement(string Scenario, string Case, string Unit)
 
     public IReadOnlyList<Result> Results => _results;
 
-    /// <summary>Adds a participant's figure of each round, and further figures by name.</summary>
+    /// <summary>Adds a participant's value for each round, and additional named values.</summary>
     public Measurement Add(string participant, IEnumerable<double> rounds, params (string Name, double Value)[] more)
     {
         _results.Add(new Result(participant, [.. rounds], more));
         return this;
     }
 
-    /// <summary>Adds what a participant got done in each round, and what it allocated for each operation.</summary>
+    /// <summary>Adds a participant's throughput for each round, and its allocations per operation.</summary>
     public Measurement Add(string participant, IReadOnlyList<LoadResult> rounds, params (string Name, double Value)[] more) =>
         Add(participant, rounds.Select(round => round.PerSecond), [("bytes", rounds.Median(round => round.BytesEach)), .. more]);
 
-    /// <summary>The first participant's figure divided by that of another one.</summary>
+    /// <summary>Returns the first participant's value divided by another participant's value.</summary>
     public Ratio CompareTo(Result other)
     {
         var first = _results[0];
@@ -32,12 +32,12 @@ internal sealed record Measurement(string Scenario, string Case, string Unit)
     }
 }
 
-/// <summary>The figures of one participant.</summary>
+/// <summary>Represents the values of one participant.</summary>
 internal sealed record Result(string Participant, IReadOnlyList<double> Rounds, IReadOnlyList<(string Name, double Value)> More)
 {
-    /// <summary>The median of the rounds.</summary>
+    /// <summary>Gets the median across rounds.</summary>
     public double Value { get; } = Rounds.Median();
 }
 
-/// <summary>A ratio of medians, and the lowest and highest ratio of a single round.</summary>
+/// <summary>Represents a ratio of medians, with the lowest and highest ratios of individual rounds.</summary>
 internal sealed record Ratio(double OfMedians, double Lowest, double Highest);

@@ -3,8 +3,8 @@ using RedisLocking.Benchmarks.CommandLine;
 namespace RedisLocking.Benchmarks.Reporting;
 
 /// <summary>
-/// A Markdown page that shows results. Each section's text stands between two comments, of which the first names the section;
-/// everything outside of them stays as it is. The section <c>runs</c> has a line for each run, with the scenarios that still show its figures.
+/// Updates the results in a Markdown page. Each section is delimited by two HTML comments, the first of which contains its name. Other text is
+/// preserved. The <c>runs</c> section lists each run with the scenarios whose results come from it.
 /// </summary>
 internal sealed class ResultPage
 {
@@ -16,7 +16,7 @@ internal sealed class ResultPage
 
     private ResultPage(string path) => _path = path;
 
-    /// <summary>Finds out before anything is measured whether a section is missing.</summary>
+    /// <summary>Opens the page and verifies, before any measurement, that it has all required sections.</summary>
     public static ResultPage Open(string path, IEnumerable<string> scenarios)
     {
         if (!File.Exists(path))
@@ -29,7 +29,7 @@ internal sealed class ResultPage
         return page;
     }
 
-    /// <summary>Replaces the tables of a scenario, and moves its name to the line of the run with this description.</summary>
+    /// <summary>Replaces a scenario's tables, and lists the scenario under the run with the specified description.</summary>
     public void Save(string scenario, IEnumerable<Measurement> measurements, string description)
     {
         var text = Replace(File.ReadAllText(_path), scenario, string.Join("\n\n", ResultTable.Build(measurements).Select(ToMarkdown)));

@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace RedisLocking.Benchmarks.Reporting;
 
-/// <summary>Measurements as rows of text: one row for each participant of each case.</summary>
+/// <summary>Formats measurements as tables with one row for each participant in each case.</summary>
 internal static class ResultTable
 {
-    /// <summary>How many columns are text; the others are numbers.</summary>
+    /// <summary>The number of leading text columns. The remaining columns are numeric.</summary>
     public const int TextColumns = 2;
 
     private const string Missing = "";
 
-    /// <summary>A table for each unit, as the scenario has them, each with its header as the first row.</summary>
+    /// <summary>Returns one table per unit. The first row of each table is its header.</summary>
     public static IEnumerable<IReadOnlyList<string[]>> Build(IEnumerable<Measurement> measurements) =>
         measurements.GroupBy(measurement => measurement.Unit).Select(alike => BuildOne(alike.Key, [.. alike]));
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.Benchmarks.Reporting;
 
-/// <summary>Aligned tables for people, printed at the end of each scenario.</summary>
+/// <summary>Prints aligned text tables at the end of each scenario.</summary>
 internal sealed class TableReport(TextWriter output, TextWriter progress) : IReport
 {
     private const string Gap = "  ";

@@ -5,29 +5,29 @@ using RedisLocking.Benchmarks.Workers;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>The result of a turn of waiters on one lock.</summary>
-/// <param name="PerSecond">Acquisitions.</param>
-/// <param name="Waits">From call to return, or to the end of the turn.</param>
-/// <param name="LongestWait">The longest of them.</param>
-/// <param name="LongestWriterWait">The longest one for a write lock.</param>
-/// <param name="LongestWaitOfLast">The longest one in the last process.</param>
-/// <param name="Commands">What the server ran for each acquisition, inside of scripts too.</param>
-/// <param name="Holds">When the lock was held. Empty without work under the lock.</param>
+/// <summary>Represents the result of one turn of waiters that compete for a lock.</summary>
+/// <param name="PerSecond">The acquisitions per second.</param>
+/// <param name="Waits">The wait times, from the call until it returns or the turn is over.</param>
+/// <param name="LongestWait">The longest wait.</param>
+/// <param name="LongestWriterWait">The longest wait for a write lock.</param>
+/// <param name="LongestWaitOfLast">The longest wait in the last process.</param>
+/// <param name="Commands">The Redis commands per acquisition, including those in scripts.</param>
+/// <param name="Holds">The intervals in which the lock was held. Empty if no work runs under the lock.</param>
 internal sealed record ContentionResult(
     double PerSecond, LatencyHistogram Waits, TimeSpan LongestWait, TimeSpan LongestWriterWait, TimeSpan LongestWaitOfLast, double Commands,
     IReadOnlyList<RecordedHold> Holds);
 
-/// <summary>Turns in which waiters, spread over processes, take one lock as fast as they get it.</summary>
-/// <param name="workers">The processes.</param>
-/// <param name="redis">Counts the commands.</param>
-/// <param name="turn">The length of a turn.</param>
+/// <summary>Runs turns in which waiters in one or more processes acquire the same lock as often as possible.</summary>
+/// <param name="workers">The worker processes.</param>
+/// <param name="redis">The connection that reads the command counts.</param>
+/// <param name="turn">The duration of a turn.</param>
 internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan turn)
 {
     private static int _sequence;
 
-    /// <param name="participant">Whose lock is taken.</param>
-    /// <param name="kinds">Each acquisition takes one of these, at random.</param>
-    /// <param name="waiters">How many each process has.</param>
+    /// <param name="participant">The name of the lock implementation.</param>
+    /// <param name="kinds">The lock kinds, from which each acquisition picks one at random.</param>
+    /// <param name="waiters">The number of waiters in each process.</param>
     /// <param name="work">How long each lease is held.</param>
     public async Task<ContentionResult> RunAsync(string participant, IReadOnlyList<LockKind> kinds, IReadOnlyList<int> waiters, TimeSpan work = default)
     {
@@ -49,7 +49,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
             holds);
     }
 
-    // Each hold began after its grant and ended before its release, so two that overlap were really held at once.
+    // Each recorded interval starts after the acquisition and stops before the release, so an overlap proves concurrent holders.
     private static void CheckExclusion(string participant, RecordedHold[] holds)
     {
         var open = new List<RecordedHold>();
@@ -59,7 +59,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
             open.Add(hold);
             var mostAtOnce = hold.Kind == LockKind.Permit ? ParticipantSet.Permits : 1;
             if (open.Count > mostAtOnce && !open.TrueForAll(one => one.Kind == LockKind.Read))
-                throw new InvalidOperationException($"{participant} granted these at once: {string.Join(", ", open)}.");
+                throw new InvalidOperationException($"{participant} allowed these concurrent holders: {string.Join(", ", open)}.");
         }
     }
 }

@@ -5,7 +5,7 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Waiters take one lock of some kind in turn, beside the same kind of the peers, with their default pauses and with short ones.</summary>
+/// <summary>Compares the libraries when many waiters compete for one lock. The other libraries run with both default and short polling intervals.</summary>
 internal sealed class ContentionScenario(string name, string summary, IReadOnlyList<LockKind> kinds, IReadOnlyList<string> participants) : IScenario
 {
     private const int Waiters = 64;
@@ -39,7 +39,7 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         yield return await MeasureAsync(run, "1 process", all, near, [Waiters]);
         yield return await MeasureAsync(run, $"{Processes} processes", all, near, spread);
 
-        // The worst case for a queue: each grant goes to another process, while a peer's holder takes the lock again at once.
+        // This is the worst case for a queue: every handoff crosses processes, whereas in another library the holder reacquires immediately.
         if (this == Mutex)
             yield return await MeasureAsync(run, $"{Processes} processes, 1 waiter each", Closest, near, [.. Enumerable.Repeat(1, Processes)]);
 

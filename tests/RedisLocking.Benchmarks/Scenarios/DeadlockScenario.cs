@@ -4,7 +4,7 @@ using RedisLocking.Benchmarks.Workers;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Workers of several processes take random pairs of locks one by one, with and without the detection of deadlocks.</summary>
+/// <summary>Measures workers in multiple processes that acquire random pairs of locks sequentially, with and without deadlock detection.</summary>
 internal sealed class DeadlockScenario : IScenario
 {
     private const int Processes = 4;

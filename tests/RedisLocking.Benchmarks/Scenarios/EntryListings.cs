@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Lists all entries of a large versioned store, and reads what that leaves in Redis' slow log.</summary>
+/// <summary>Lists all entries of a large versioned store, and counts the resulting entries in the Redis slow log.</summary>
 internal static class EntryListings
 {
     private const int AtOnce = 1000;

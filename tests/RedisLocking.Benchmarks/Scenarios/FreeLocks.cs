@@ -4,16 +4,16 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Acquire and release of free locks. The workers never meet: each has names of its own.</summary>
+/// <summary>Measures acquiring and releasing uncontended locks. Each worker uses its own names.</summary>
 internal static class FreeLocks
 {
-    // The speed of a shared machine changes from second to second, so many short turns compare better than a few long ones.
+    // The speed of a shared machine varies by the second, so many short turns give a fairer comparison than a few long ones.
     public const int TurnsInRound = 8;
 
-    // Four times as many as there are hash slots: nearly all of them are used.
+    // Four times the number of hash slots, so that nearly all slots are used.
     private const int NamesInAll = 65_536;
 
-    /// <summary>Lets the participants take turns, and adds their rates to the measurement.</summary>
+    /// <summary>Runs the participants in alternating turns, and adds their rates to the measurement.</summary>
     public static async Task<Measurement> CompareAsync(BenchmarkRun run, Measurement measurement, int workers, IReadOnlyList<IParticipant> participants)
     {
         var shares = Enumerable.Range(0, NamesInAll).Select(i => $"order:{i}").Chunk(NamesInAll / workers).Take(workers).ToArray();

@@ -7,18 +7,18 @@ using RedisLocking.Benchmarks.Workers;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// Two processes pass one lock to and fro: from the holder's call of release to the return of the other's acquire. Beside an idle
-/// round trip of the same clients, which is the least that a hand-off takes: up to Redis, and down again.
+/// Measures the time from one process's release call until another process's acquire call returns. The baseline is an idle round trip, which is
+/// the lower bound for a handoff.
 /// </summary>
 internal sealed class HandoffScenario : IScenario
 {
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(5);
 
-    // A hand-off has a waiter: one that asked later than this before the release may not have been in the queue.
+    // A handoff is measured only if the waiter called acquire at least this long before the release, so that it was already queued.
     private static readonly TimeSpan LeastWait = TimeSpan.FromMilliseconds(8);
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(15);
 
-    // Releases at all phases of whatever a waiter does periodically.
+    // Randomize the hold time so that releases occur at every phase of a waiter's polling interval.
     private const int HoldSpreadMs = 20;
 
     public string Name => "handoff";
@@ -53,7 +53,7 @@ internal sealed class HandoffScenario : IScenario
 
     private sealed record Round(IReadOnlyList<double> Handoffs, IReadOnlyList<double> RoundTrips);
 
-    /// <summary>The lock of one participant goes from one worker to the other and back; between hand-offs one of them sends a PING.</summary>
+    /// <summary>Passes a participant's lock back and forth between two workers, with a PING between handoffs.</summary>
     private sealed class Turns(WorkerPool workers, string name, string participant)
     {
         private readonly AcquireRequest _acquire = new(name, participant);

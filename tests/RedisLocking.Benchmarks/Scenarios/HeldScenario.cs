@@ -6,14 +6,14 @@ using RedisLocking.Benchmarks.Workers;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// 100,000 leases that are only held: what renewing them costs their process and Redis, and whether all live. Beside a
-/// timer and a task per lock; and then as many leases of one session, beside those without. Each in a fresh process of its own, one after the other.
+/// Measures the cost of renewing 100,000 held leases, and checks that none is lost. It compares individual leases, a timer and task per lock,
+/// and leases in one session. Each runs sequentially in a new process.
 /// </summary>
 internal sealed class HeldScenario : IScenario
 {
     private const int Leases = 100_000;
 
-    // A third of the TTL of 30 s: every lease is renewed once in each window.
+    // A third of the 30-second TTL, so every lease is renewed once per window.
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     public string Name => "held";

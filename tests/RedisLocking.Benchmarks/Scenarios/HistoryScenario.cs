@@ -5,7 +5,7 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>What the history of versioned values costs a write, and how long a change takes until a watch has it, beside etcd.</summary>
+/// <summary>Measures the write overhead of value history, and compares the latency of a watch with etcd.</summary>
 internal sealed class HistoryScenario : IScenario
 {
     public const int KeptVersions = 100;
@@ -13,7 +13,7 @@ internal sealed class HistoryScenario : IScenario
     private const int Workers = 64;
     private const int Keys = 100;
 
-    // The history keeps the versions of the last minute in any case. Revisions are microseconds.
+    // History always retains the versions from the last minute. Revisions are in microseconds.
     private const long TwoMinutes = 120_000_000;
 
     public string Name => "history";
@@ -49,7 +49,7 @@ internal sealed class HistoryScenario : IScenario
         var rounds = await run.AlternateAsync(
             async () =>
             {
-                // The versions of the turn before are now old, so this one removes as many as it adds.
+                // Advance the revision so that the previous turn's versions are old, and this turn removes as many versions as it adds.
                 var last = (await kept.PutAsync("0", 0)).ModifyRevision;
                 await redis.Database.StringSetAsync($"{run.KeyPrefix}-kept:revision", $"h{last + TwoMinutes}");
                 return await MeasureAsync(kept);
@@ -60,7 +60,7 @@ internal sealed class HistoryScenario : IScenario
             .Add($"with {KeptVersions} kept versions", [.. rounds[0].Select(round => round.Load)], ("µs of Redis", rounds[0].Median(round => round.Server)))
             .Add("without a history", [.. rounds[1].Select(round => round.Load)], ("µs of Redis", rounds[1].Median(round => round.Server)));
 
-        // The processor time of the server does not depend on what else the machine does.
+        // Record the server's CPU time, which doesn't depend on other load on the machine.
         async Task<(LoadResult Load, double Server)> MeasureAsync(RedisVersionedStore store)
         {
             var before = await ProcessorTimeAsync(redis);

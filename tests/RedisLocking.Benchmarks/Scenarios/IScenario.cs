@@ -3,16 +3,16 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>One question about speed or cost, and its measurements.</summary>
+/// <summary>Represents a benchmark scenario.</summary>
 internal interface IScenario
 {
-    /// <summary>Its name on the command line and in the results.</summary>
+    /// <summary>Gets the name that is used on the command line and in the results.</summary>
     string Name { get; }
 
-    /// <summary>What it measures, in one line.</summary>
+    /// <summary>Gets a one-line description.</summary>
     string Summary { get; }
 
-    /// <summary>About how long it takes with the default options on two cores.</summary>
+    /// <summary>Gets the approximate duration with the default options on two cores.</summary>
     TimeSpan Takes { get; }
 
     IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run);

@@ -6,8 +6,8 @@ using RedisLocking.Benchmarks.Workers;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// What waiters cost while the holders keep their locks. Each case has two sites with the same holders, and only one of them has the
-/// waiters. The difference is their cost. All sites are counted at the same time, because that takes most of a minute.
+/// Measures the cost of waiters while no lock is released. Each case has two sites with the same holders, and only one has waiters, so the
+/// difference is their cost. All sites are measured concurrently because the measurement is slow.
 /// </summary>
 internal sealed class IdleScenario : IScenario
 {
@@ -27,7 +27,7 @@ internal sealed class IdleScenario : IScenario
         foreach (var one in cases)
             await one.StartAsync();
 
-        // A new waiter asks more often. The window is a multiple of the time between renewals, and of the pauses of a settled waiter.
+        // Let the waiters settle, because a new waiter polls more often. The window is a multiple of the renewal and polling intervals.
         await Task.Delay(run.Turn(seconds: 20, quickSeconds: 1), run.Stop);
         var window = run.Turn(seconds: 30, quickSeconds: 2);
         var costs = await Task.WhenAll(cases.Select(one => Task.WhenAll(one.WithWaiters.CountAsync(window), one.Without.CountAsync(window))));
@@ -42,7 +42,7 @@ internal sealed class IdleScenario : IScenario
     private async Task<Measurement> ServeAsync(Case one, IdleCost with, IdleCost without)
     {
         var (served, time) = await one.WithWaiters.ServeAsync();
-        // The bytes of a single waiter are less than the noise.
+        // The memory of a single waiter is below the measurement noise.
         (string, double)[] bytes = one.Waiters == 1
             ? []
             : [("bytes", with.ProcessBytes / one.Waiters), ("bytes in Redis", (with.ServerBytes - without.ServerBytes) / one.Waiters)];
@@ -54,7 +54,7 @@ internal sealed class IdleScenario : IScenario
             .Add("holders", [without.CommandsPerSecond], ("scripts/s", without.ScriptsPerSecond));
     }
 
-    // The turns together last about as long as the longest pause of a waiter, so they meet the asks even if those come in bursts.
+    // The turns together last about as long as a waiter's longest polling interval, so they include polls even if those come in bursts.
     private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, Case[] cases)
     {
         var turn = run.Turn(seconds: 0.12, quickSeconds: 0.01);

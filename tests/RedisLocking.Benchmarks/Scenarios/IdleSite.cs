@@ -6,10 +6,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>What a site used while nothing happened.</summary>
+/// <summary>Represents the resources that a site used while idle.</summary>
 internal sealed record IdleCost(double CommandsPerSecond, double ScriptsPerSecond, double ProcessBytes, double ServerBytes);
 
-/// <summary>A private server, locks that this process holds on it, and a worker process that may wait for them.</summary>
+/// <summary>Runs a private server, holds locks on it in this process, and starts a worker process that can wait for them.</summary>
 internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDisposable
 {
     private RedisServer? _server;
@@ -43,10 +43,10 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
             double.Parse((await _redis!.ReadInfoAsync("memory"))["used_memory"], CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Returns the pairs a second of one caller in the worker process.</summary>
+    /// <summary>Returns the acquire and release pairs per second of one caller in the worker process.</summary>
     public async Task<double> TakeFreeLocksAsync(TimeSpan turn) => (await Worker.AskAsync<NumberReply>(new FreeLocksRequest(turn))).Value;
 
-    /// <summary>Releases the locks. Each waiter releases its lock as soon as it gets it.</summary>
+    /// <summary>Releases the locks, and measures how many waiters acquire and release theirs and how long that takes.</summary>
     public async Task<(double Served, TimeSpan Time)> ServeAsync()
     {
         var began = Stopwatch.GetTimestamp();
@@ -59,7 +59,7 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
     {
         if (_workers is not null)
             await _workers.DisposeAsync();
-        // A provider that is disposed waits for its holders.
+        // Release first, because disposing a provider waits for its holders.
         await ReleaseAsync();
         foreach (var part in new IAsyncDisposable?[] { _locks, _redis, _server }.OfType<IAsyncDisposable>())
             await part.DisposeAsync();

@@ -5,13 +5,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Pages of the list of a million locks that are held, beside the bare SCAN of as many keys. Then a million entries of a versioned store.</summary>
+/// <summary>Compares listing pages of a million held locks with a plain SCAN, and then lists a million entries of a versioned store.</summary>
 internal sealed class ListScenario : IScenario
 {
     private const int PageSize = 100;
     private const int AtOnce = 1000;
 
-    // As a provider writes them, but a thousand in a call.
+    // Writes lock keys in the provider's format, a thousand per call.
     private const string Hold = """
         for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do
           redis.call('SET', ARGV[3] .. ':{listed:' .. i .. '}', 'v1/web-1/4711/k3x9c8w2m5qp/1795267544' .. string.format('%06d', i % 1000000), 'PX', 600000)

@@ -6,15 +6,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Acquire and release of locks that are free, by workers on names of their own, beside the raw commands.</summary>
+/// <summary>Compares acquiring and releasing uncontended locks with the raw commands. Each worker uses its own names.</summary>
 internal sealed class LonePairs(BenchmarkRun run, RedisLockProvider locks, RawLock raw, string scenario)
 {
     private const int NamesEach = 256;
 
-    /// <param name="title">The case.</param>
-    /// <param name="workers">How many work at once.</param>
-    /// <param name="of">The lock of a worker, by its number and the turn's own names.</param>
-    /// <param name="rawPairs">How many raw pairs are what one of ours is compared with.</param>
+    /// <param name="title">The name of the case.</param>
+    /// <param name="workers">The number of concurrent workers.</param>
+    /// <param name="of">Creates a lock from the provider, the worker's index and a name.</param>
+    /// <param name="rawPairs">The number of raw acquire and release pairs that correspond to one operation.</param>
     public async Task<Measurement> MeasureAsync(string title, int workers, Func<RedisLockProvider, int, string, IDistributedLock> of, int rawPairs = 1)
     {
         var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
@@ -26,7 +26,7 @@ internal sealed class LonePairs(BenchmarkRun run, RedisLockProvider locks, RawLo
             .Add(rawPairs == 1 ? RawParticipant.Title : $"{RawParticipant.Title}, {rawPairs} pairs", rounds[1]);
     }
 
-    /// <summary>One worker: takes locks and gives them back while the clock runs, and returns how often.</summary>
+    /// <summary>Acquires and releases locks until the clock stops, and returns the number of pairs.</summary>
     public static async Task<long> TakeAsync(Func<string, IDistributedLock> of, string prefix, TurnClock clock)
     {
         var names = Enumerable.Range(0, NamesEach).Select(index => $"{prefix}:{index}").ToArray();
@@ -35,7 +35,7 @@ internal sealed class LonePairs(BenchmarkRun run, RedisLockProvider locks, RawLo
         {
             var lease = await of(names[(int)(pairs % NamesEach)]).TryAcquireAsync(TimeSpan.Zero);
             if (lease is null || !await lease.ReleaseAsync())
-                throw new InvalidOperationException("A lock of this run's own was held by somebody else.");
+                throw new InvalidOperationException("A benchmark lock was unexpectedly held or lost.");
             pairs++;
         }
 
@@ -52,7 +52,7 @@ internal sealed class LonePairs(BenchmarkRun run, RedisLockProvider locks, RawLo
             {
                 var (key, id) = (keys[(int)(((pairs * rawPairs) + part) % NamesEach)], raw.NextId());
                 if (!await raw.TakeAsync(key, id))
-                    throw new InvalidOperationException($"The key {key} of this run was taken already.");
+                    throw new InvalidOperationException($"The benchmark key {key} is already locked.");
                 await raw.ReleaseAsync(key, id);
             }
 

@@ -13,7 +13,7 @@ using Measurement = RedisLocking.Benchmarks.Reporting.Measurement;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>What never leaves the process, measured by BenchmarkDotNet: in nanoseconds, each beside its plain counterpart.</summary>
+/// <summary>Measures in-process operations with BenchmarkDotNet, and compares each with a baseline.</summary>
 internal sealed class MicroScenario : IScenario
 {
     private static readonly (string Title, string Baseline, Type Benchmarks)[] Cases =
@@ -55,8 +55,8 @@ internal sealed class MicroScenario : IScenario
         }
     }
 
-    // In this process: a project that BenchmarkDotNet generates would be built under this repository's rules. Its toolchain
-    // that emits code does not wait for a setup that is async.
+    // Run in this process, because a generated project would inherit this repository's build rules. The toolchain that emits code isn't used
+    // because it doesn't await an async setup.
     private static ManualConfig Config(string artifacts, CommandLine.BenchmarkOptions options, ILogger log) =>
         ManualConfig.CreateEmpty()
             .AddJob((options.Quick ? Job.Dry : Job.ShortRun.WithIterationCount(Math.Max(5, options.Rounds))).WithToolchain(InProcessNoEmitToolchain.Instance))

@@ -4,7 +4,7 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Several free locks at once, beside as many raw pairs.</summary>
+/// <summary>Compares acquiring multiple free locks in one call with the same number of raw acquire and release pairs.</summary>
 internal sealed class MultiScenario : IScenario
 {
     public string Name => "multi";

@@ -7,18 +7,18 @@ using StackExchange.Redis;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// Read, add one, and write if nothing moved: on entries of one's own beside WATCH on connections of one's own, and on entries that all want beside the client's transactions
-/// with conditions. And numbers of a sequence, beside one INCR for each.
+/// Measures optimistic increments and sequences. Uncontended entries are compared with WATCH on dedicated connections, contended entries with
+/// the client's conditional transactions, and sequence numbers with INCR.
 /// </summary>
 internal sealed class OptimisticScenario : IScenario
 {
     private const int Workers = 64;
     private const int BlockSize = 1000;
 
-    // Of 64 workers that add to one of so many, about every second one is too late.
+    // With 64 workers and this many keys, about half of all attempts conflict.
     private const int SharedKeys = 48;
 
-    // Without pauses, as the baseline.
+    // Retry without pauses, as the baseline does.
     private static readonly StmOptions Patient = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
 
     public string Name => "optimistic";

@@ -5,7 +5,7 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Acquire and release of free locks on one connection: mutexes, permits and readers, and then mutexes over a network.</summary>
+/// <summary>Measures acquiring and releasing free locks on one connection: mutexes, permits and read locks, and then mutexes with network latency.</summary>
 internal sealed class PairScenario : IScenario
 {
     private static readonly int[] UsualWorkers = [1, 64];

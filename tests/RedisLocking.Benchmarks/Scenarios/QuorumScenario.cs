@@ -5,8 +5,8 @@ using RedisLocking.Benchmarks.Reporting;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// Locks on five servers: acquire and release beside the same on one server; with two of the five killed beside all five alive; and
-/// waiters over 8 processes beside polling of one server.
+/// Measures quorum locks on five servers. It compares them with one server, two failed servers with none, and waiters in eight processes with
+/// polling a single server.
 /// </summary>
 internal sealed class QuorumScenario : IScenario
 {
@@ -47,7 +47,7 @@ internal sealed class QuorumScenario : IScenario
     private static (string Name, double Value)[] Waits(IReadOnlyList<ContentionResult> turns) =>
         [("p50 µs", turns.Median(turn => turn.Waits.Microseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.Microseconds(0.99)))];
 
-    // The time of one pair, of which as many run at once as there are workers.
+    // Measures the latency of one acquire and release pair at the specified concurrency.
     private async Task<Measurement> CompareAsync(BenchmarkRun run, int workers, (string Title, ILockProvider Locks) first, (string Title, ILockProvider Locks) second)
     {
         var rounds = await run.AlternateAsync(() => TurnAsync(run, workers, first.Locks), () => TurnAsync(run, workers, second.Locks));

@@ -5,7 +5,7 @@ using RedisLocking.Benchmarks.Workers;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>A caller that does not wait and does not get the lock, because this process or another one holds it.</summary>
+/// <summary>Measures failed attempts to acquire a lock without waiting, when this process or another one holds it.</summary>
 internal sealed class RefuseScenario : IScenario
 {
     private const string HeldHere = "refuse:here";
@@ -13,7 +13,7 @@ internal sealed class RefuseScenario : IScenario
 
     private static readonly int[] UsualWorkers = [1];
 
-    // RedLock.net is left out: by default it pauses and tries again before it refuses.
+    // RedLock.net is excluded because, by default, it pauses and retries before it fails.
     private static readonly string[] Compared = [RedisLockingParticipant.Title, RawParticipant.Title, DistributedLockParticipant.Title];
 
     public string Name => "refuse";
@@ -34,7 +34,7 @@ internal sealed class RefuseScenario : IScenario
         {
             foreach (var workers in run.Options.Workers ?? UsualWorkers)
             {
-                // Held anew for each case, because nobody renews the raw lock.
+                // Reacquire the locks for each case, because the raw lock isn't renewed.
                 var held = new List<IAsyncDisposable>();
                 foreach (var participant in participants)
                     held.Add(await participant.AcquireAsync(HeldHere, run.Stop));

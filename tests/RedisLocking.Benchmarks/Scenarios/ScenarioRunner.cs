@@ -4,14 +4,14 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Runs scenarios one after the other. If one fails, the others run all the same.</summary>
-/// <param name="run">What they share.</param>
-/// <param name="report">Where measurements are printed.</param>
-/// <param name="page">The page that shows them, if any. A scenario that fails keeps its old tables there.</param>
-/// <param name="progress">Where everything else is printed.</param>
+/// <summary>Runs scenarios sequentially, and continues if one fails.</summary>
+/// <param name="run">The shared state.</param>
+/// <param name="report">The report that prints the measurements.</param>
+/// <param name="page">The optional page to update. The tables of a failed scenario are left unchanged.</param>
+/// <param name="progress">The writer for progress and error messages.</param>
 internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPage? page, TextWriter progress)
 {
-    /// <summary>Whether all of them were measured.</summary>
+    /// <summary>Runs the scenarios and returns whether all of them succeeded.</summary>
     public async Task<bool> RunAsync(IEnumerable<IScenario> scenarios)
     {
         var description = await RunDescription.ReadAsync(run);

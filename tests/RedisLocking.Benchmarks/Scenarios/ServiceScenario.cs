@@ -4,8 +4,8 @@ using RedisLocking.Benchmarks.Reporting;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// Acquire and release through the lock service, over HTTP on loopback. Beside them, the library does the same with a handle, and the service answers two
-/// requests that do nothing. etcd is the peer, if it is installed. Then 1,000 clients wait for one lock.
+/// Measures acquiring and releasing through the lock service over loopback HTTP. The baselines are the library with detached leases, two empty
+/// requests, and etcd if it's installed. The last case has 1,000 clients that wait for one lock.
 /// </summary>
 internal sealed class ServiceScenario : IScenario
 {

@@ -3,10 +3,10 @@ using RedisLocking.Benchmarks.Workers;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>The deadlocks of a turn, found by replaying the waits that the workers recorded.</summary>
-/// <param name="Durations">For each cycle, the time from the start of its last wait until one of its waits ended.</param>
-/// <param name="NotOneVictim">How many cycles had no victim or several.</param>
-/// <param name="VictimsOutside">How many interrupted waits were never part of a cycle.</param>
+/// <summary>Represents the deadlocks in a turn, found by replaying the waits that the workers recorded.</summary>
+/// <param name="Durations">For each cycle, the time from the start of its last wait until one of its waits completed.</param>
+/// <param name="NotOneVictim">The number of cycles that didn't have exactly one victim.</param>
+/// <param name="VictimsOutside">The number of interrupted waits that were never part of a cycle.</param>
 internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int NotOneVictim, int VictimsOutside)
 {
     public static WaitCycles Find(IReadOnlyList<RecordedWait> waits)
@@ -24,7 +24,7 @@ internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int NotOneV
             if (FindCycleClosedBy(wait, waitOfHolder) is not { } cycle)
                 continue;
 
-            // A wait can survive one cycle and become part of another. A victim counts for its last cycle.
+            // A wait can survive one cycle and become part of another. A victim is attributed to its last cycle.
             foreach (var victim in cycle.Where(IsVictim))
                 cycleOfVictim[victim] = durations.Count;
             durations.Add(Stopwatch.GetElapsedTime(wait.From, cycle.Min(member => member.Until)));
@@ -41,7 +41,7 @@ internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int NotOneV
         List<RecordedWait> path = [newest];
         while (waitOfHolder.TryGetValue(path[^1].Wanted, out var next) && next.Until > newest.From)
         {
-            // A path that returns to another wait has only run into an older cycle.
+            // If the path loops back to a different wait, it has only reached an older cycle.
             if (path.Contains(next))
                 return next == newest ? path : null;
             path.Add(next);

@@ -6,14 +6,14 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>The time from a put in this process until a watch in another process has the change.</summary>
+/// <summary>Measures the time from a put in this process until a watch in another process receives the change.</summary>
 internal static class WatchDelays
 {
     private const string Key = "a";
 
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(3);
 
-    /// <summary>Adds the store, etcd if it has an address, and an idle round trip to Redis.</summary>
+    /// <summary>Adds results for the store, for etcd if an address is specified, and for an idle round trip to Redis.</summary>
     public static async Task<Measurement> MeasureAsync(BenchmarkRun run, Measurement measurement, string redisEndpoint, Uri? etcdAddress)
     {
         var prefix = run.KeyPrefix + "-watched";
@@ -54,7 +54,7 @@ internal static class WatchDelays
 
     private static async Task<TimeSpan> ChangeAsync(WorkerProcess watcher, Func<Task> put, CancellationToken stop)
     {
-        // The request goes out before the pause, so that the watcher is idle again when the change arrives.
+        // Send the request before the pause, so that the watcher is idle again when the change arrives.
         var arrival = watcher.AskAsync<ChangeReply>(new NextChangeRequest());
         await Task.Delay(Idle, stop);
         var began = Stopwatch.GetTimestamp();

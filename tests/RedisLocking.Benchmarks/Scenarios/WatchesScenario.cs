@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>The bytes that Redis sends to a process with many watches, counted by a proxy that only the watches use.</summary>
+/// <summary>Measures the bytes that Redis sends to a process with many watches, through a proxy that only the watches use.</summary>
 internal sealed class WatchesScenario : IScenario
 {
     private const int Watches = 1000;
@@ -14,7 +14,7 @@ internal sealed class WatchesScenario : IScenario
 
     private static readonly string Value = new('x', 1000);
 
-    // Most changes are read one by one then, which is the worst case for the bytes.
+    // At this interval, most changes are read individually, which is the worst case for traffic.
     private static readonly TimeSpan BetweenPuts = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -88,7 +88,7 @@ internal sealed class WatchesScenario : IScenario
         {
             await end.CancelAsync();
             await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            // A watch that has failed gets no more bytes, so the count would be too low.
+            // A failed watch receives no more bytes, so the count would be too low.
             if (watching.IsFaulted)
                 await watching;
         }

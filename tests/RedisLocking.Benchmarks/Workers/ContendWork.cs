@@ -4,10 +4,10 @@ using RedisLocking.Benchmarks.Participants;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>Waiters of one process that take one lock over and over. Each asks again as soon as it has released.</summary>
+/// <summary>Runs the waiters of one process. Each acquires the same lock again immediately after releasing it.</summary>
 internal sealed class ContendWork(ParticipantSet participants, ContendRequest request)
 {
-    // A timer can be early by the stopwatch.
+    // A timer can fire slightly early relative to the stopwatch.
     private static readonly TimeSpan TimerError = TimeSpan.FromMilliseconds(10);
 
     private readonly IWaitingParticipant[] _ofKinds = [.. request.Kinds.Select(kind => participants.Get(request.Participant, kind))];
@@ -30,7 +30,7 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
             [.. records.SelectMany(record => record.Holds)]);
     }
 
-    // The first wait begins with the turn and the last one ends with it, so a waiter that starves shows in the longest wait.
+    // Waits are measured from the start of the turn to its end, so a starved waiter shows up in the longest wait.
     private async Task TakeInTurnsAsync(Record record, DelayLine<TaskCompletionSource>? work, CancellationToken over)
     {
         for (var asked = request.StartAt; asked < _end; asked = Stopwatch.GetTimestamp())

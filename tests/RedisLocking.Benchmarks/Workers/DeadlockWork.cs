@@ -4,7 +4,7 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>Tasks of one process that take random pairs of locks one by one, and record their waits.</summary>
+/// <summary>Runs the tasks of one process, which acquire random pairs of locks sequentially and record their waits.</summary>
 internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, DeadlockRequest request)
 {
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(1);
@@ -32,7 +32,7 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
         return new DeadlockReply(_pairs, [.. _waits]);
     }
 
-    // Both calls of AcquireAsync are in this method, because a flow does not hold a lease that another async method has acquired.
+    // Both AcquireAsync calls must be in this method, because an async flow doesn't hold a lease that another async method acquired.
     private async Task TakePairAsync(RedisLockProvider locks, CancellationToken ended)
     {
         var first = Random.Shared.Next(request.Locks);
@@ -56,12 +56,12 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
         }
         catch (LockConflictException)
         {
-            // The clock decides and not the type of the exception, so that the records are independent of the detection.
+            // Classify by elapsed time instead of exception type, so that the records don't depend on the deadlock detection.
             Record(Stopwatch.GetElapsedTime(asked) < request.Wait - TimerError ? WaitOutcome.Interrupted : WaitOutcome.TimedOut);
         }
         finally
         {
-            // The release follows the record, so that the first lock was held throughout the recorded wait.
+            // Release after recording, so that the first lock is held throughout the recorded wait.
             if (firstLease is not null)
                 await firstLease.DisposeAsync();
         }

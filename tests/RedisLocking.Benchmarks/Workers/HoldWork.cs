@@ -5,7 +5,7 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>Holds many leases in a process that does nothing else, and reads what that costs.</summary>
+/// <summary>Holds many leases in an otherwise idle process, and measures their cost.</summary>
 internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock raw, string keyPrefix, CountingTime time)
 {
     private const int AtOnce = 256;
@@ -48,8 +48,7 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
         return new HoldReply(shares, (double)bytes / request.Count, timers, timersCreated, commands.Scripts, commands.All, lost.Count);
     }
 
-    // What the first lease of a process makes for all of them is not a lease's weight; nor is what the first renewal does,
-    // which loads its script.
+    // Warm up first, so that one-time allocations and the loading of the renewal script aren't attributed to the leases.
     private async Task AcquireAndReleaseOneAsync(Func<string, ValueTask<IAsyncDisposable>> acquire, CancellationToken ended)
     {
         await ReleaseAsync(await acquire("first"));

@@ -3,7 +3,7 @@ using RedisLocking.Benchmarks.Participants;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>Waiters for locks that another process holds for a long time, and a caller that takes free locks beside them.</summary>
+/// <summary>Runs waiters for locks that another process holds, and a concurrent caller that acquires free locks.</summary>
 internal sealed class IdleWork(ILockProvider locks)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(30);
@@ -15,21 +15,21 @@ internal sealed class IdleWork(ILockProvider locks)
     private Task<IAsyncDisposable>[] _waiters = [];
     private long _heapBefore;
 
-    /// <summary>The name that the holder or waiter with this number uses.</summary>
+    /// <summary>Returns the lock name for the holder or waiter with the specified index.</summary>
     public static string NameOf(Awaited awaited, int index) => awaited == Awaited.DistinctLocks ? $"idle:{index}" : "idle";
 
-    /// <summary>Holders and waiters make the same call.</summary>
+    /// <summary>Acquires a lock or leadership. Holders and waiters both use this method.</summary>
     public static async Task<IAsyncDisposable> AcquireAsync(ILockProvider locks, Awaited awaited, string name, CancellationToken stop) => awaited switch
     {
         Awaited.DistinctLocks => await locks.Mutex(name).AcquireAsync(Wait, stop),
         Awaited.OneSemaphore => await locks.Semaphore(name, ParticipantSet.Permits).AcquireAsync(Wait, stop),
         Awaited.Election => await locks.Election(name).CampaignAsync("candidate", stop),
-        _ => throw new InvalidDataException($"{awaited} is nothing that a worker waits for."),
+        _ => throw new InvalidDataException($"{awaited} is not a supported lock kind."),
     };
 
     public async Task<WorkerReply> BeginAsync(BeginWaitingRequest request, CancellationToken ended)
     {
-        // What the first call of a process makes for all later ones is not the weight of a waiter.
+        // Warm up first, so that one-time allocations aren't attributed to the waiters.
         await TakeFreeLocksAsync(TimeSpan.FromMilliseconds(10), ended);
         _names = [.. Enumerable.Range(0, request.Waiters).Select(index => NameOf(request.Awaited, index))];
         _heapBefore = GC.GetTotalMemory(forceFullCollection: true);
@@ -45,7 +45,7 @@ internal sealed class IdleWork(ILockProvider locks)
     public async Task<WorkerReply> ServeAsync(CancellationToken ended)
     {
         Task[] served = [.. _waiters.Select(async waiter => await (await waiter).DisposeAsync())];
-        // A waiter that fails or is late is missing from the count.
+        // A waiter that fails or times out is left out of the count.
         await Task.WhenAll(served).WaitAsync(Worker.LongestWait, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (served.FirstOrDefault(one => one.IsFaulted) is { Exception.InnerException: { } failure })
             await Console.Error.WriteLineAsync($"  A waiter failed: {failure.Message}");

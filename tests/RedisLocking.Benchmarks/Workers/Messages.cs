@@ -3,7 +3,10 @@ using RedisLocking.Benchmarks.Participants;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>What the tool asks of one of its worker processes, as a line of JSON. Times are ticks of <see cref="System.Diagnostics.Stopwatch"/>, the same clock in every process of a machine.</summary>
+/// <summary>
+/// Represents a request to a worker process, sent as one line of JSON. Timestamps are <see cref="System.Diagnostics.Stopwatch"/> ticks, which
+/// are comparable across the processes on a machine.
+/// </summary>
 [JsonDerivedType(typeof(ConnectRequest), "connect")]
 [JsonDerivedType(typeof(AcquireRequest), "acquire")]
 [JsonDerivedType(typeof(ReleaseRequest), "release")]
@@ -21,7 +24,7 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(DeadlockRequest), "deadlock")]
 internal abstract record WorkerRequest;
 
-/// <summary>What a worker answers, as a line of JSON.</summary>
+/// <summary>Represents a worker's reply, sent as one line of JSON.</summary>
 [JsonDerivedType(typeof(DoneReply), "done")]
 [JsonDerivedType(typeof(FailedReply), "failed")]
 [JsonDerivedType(typeof(AcquiredReply), "acquired")]
@@ -36,93 +39,93 @@ internal abstract record WorkerReply;
 
 internal sealed record DoneReply : WorkerReply;
 
-/// <summary>The request says what the number means.</summary>
+/// <summary>A numeric reply whose meaning depends on the request.</summary>
 internal sealed record NumberReply(double Value) : WorkerReply;
 
-/// <summary>The request failed; this is the exception.</summary>
+/// <summary>Reports the exception that a request caused.</summary>
 internal sealed record FailedReply(string Exception) : WorkerReply;
 
-/// <summary>Connect, and make a provider. It is the first request; a later one replaces both.</summary>
-/// <param name="Endpoint">Of the server, and of what the baselines use.</param>
-/// <param name="KeyPrefix">Of all keys.</param>
-/// <param name="Quorum">Servers instead of it for our locks; null: none.</param>
+/// <summary>Connects and creates a lock provider. This must be the first request. Sending it again replaces both.</summary>
+/// <param name="Endpoint">The Redis endpoint, which the baselines also use.</param>
+/// <param name="KeyPrefix">The prefix of all keys.</param>
+/// <param name="Quorum">The servers for a quorum provider, or null to use the endpoint.</param>
 internal sealed record ConnectRequest(string Endpoint, string KeyPrefix, IReadOnlyList<string>? Quorum = null) : WorkerRequest;
 
-/// <summary>Acquire the lock, waiting for it, and keep it until <see cref="ReleaseRequest"/>.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Participant">By whose lock.</param>
+/// <summary>Waits for a lock and holds it until a <see cref="ReleaseRequest"/> arrives.</summary>
+/// <param name="Name">The lock name.</param>
+/// <param name="Participant">The name of the lock implementation.</param>
 internal sealed record AcquireRequest(string Name, string Participant) : WorkerRequest;
 
-/// <param name="AskedAt">When the acquire was called.</param>
-/// <param name="At">When it had returned.</param>
+/// <param name="AskedAt">The timestamp of the acquire call.</param>
+/// <param name="At">The timestamp at which the call returned.</param>
 internal sealed record AcquiredReply(long AskedAt, long At) : WorkerReply;
 
-/// <summary>Hold on for so long, then release.</summary>
+/// <summary>Releases the held lock after a delay.</summary>
 internal sealed record ReleaseRequest(TimeSpan After) : WorkerRequest;
 
-/// <param name="CalledAt">When the release was called.</param>
+/// <param name="CalledAt">The timestamp of the release call.</param>
 internal sealed record ReleasedReply(long CalledAt) : WorkerReply;
 
-/// <summary>Be idle for so long, then send a PING.</summary>
+/// <summary>Sends a PING after an idle period.</summary>
 internal sealed record PingRequest(TimeSpan After) : WorkerRequest;
 
 internal sealed record PingReply(long Ticks) : WorkerReply;
 
-/// <summary>Tell for how many seconds the JIT compiler has worked.</summary>
+/// <summary>Requests the total JIT compilation time in seconds.</summary>
 internal sealed record CompilationTimeRequest : WorkerRequest;
 
-/// <summary>Let waiters take one lock in turns, from a moment on.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Participant">By whose lock.</param>
-/// <param name="Kinds">Each acquisition takes one of these, at random.</param>
-/// <param name="Waiters">How many.</param>
+/// <summary>Starts waiters that compete for one lock.</summary>
+/// <param name="Name">The lock name.</param>
+/// <param name="Participant">The name of the lock implementation.</param>
+/// <param name="Kinds">The lock kinds, from which each acquisition picks one at random.</param>
+/// <param name="Waiters">The number of waiters.</param>
 /// <param name="Work">How long each lease is held.</param>
-/// <param name="StartAt">When they all start, in every process.</param>
-/// <param name="Length">How long they do.</param>
+/// <param name="StartAt">The timestamp at which all processes start.</param>
+/// <param name="Length">The duration of the turn.</param>
 internal sealed record ContendRequest(string Name, string Participant, IReadOnlyList<LockKind> Kinds, int Waiters, TimeSpan Work, long StartAt, TimeSpan Length)
     : WorkerRequest;
 
-/// <param name="Grants">Grants before the end.</param>
-/// <param name="Waits">All waits. Those that the end cut short count until then.</param>
-/// <param name="LongestWait">The longest of them.</param>
-/// <param name="LongestWriterWait">The longest one for a write lock.</param>
-/// <param name="Holds">Empty without work under the lock.</param>
+/// <param name="Grants">The number of acquisitions during the turn.</param>
+/// <param name="Waits">The histogram of wait times. Unfinished waits are measured to the end of the turn.</param>
+/// <param name="LongestWait">The longest wait.</param>
+/// <param name="LongestWriterWait">The longest wait for a write lock.</param>
+/// <param name="Holds">The intervals in which the lock was held. Empty if no work runs under the lock.</param>
 internal sealed record ContendReply(long Grants, Dictionary<int, long> Waits, long LongestWait, long LongestWriterWait, IReadOnlyList<RecordedHold> Holds)
     : WorkerReply;
 
 internal sealed record RecordedHold(LockKind Kind, long From, long Until);
 
-/// <summary>Hold many locks of the default TTL for a while.</summary>
-/// <param name="Holding">As what.</param>
-/// <param name="Count">How many.</param>
-/// <param name="Windows">How often the CPU is read.</param>
-/// <param name="Window">How long each time.</param>
+/// <summary>Holds many locks with the default TTL and measures their cost.</summary>
+/// <param name="Holding">How the locks are held.</param>
+/// <param name="Count">The number of locks.</param>
+/// <param name="Windows">The number of CPU measurements.</param>
+/// <param name="Window">The duration of each measurement.</param>
 internal sealed record HoldRequest(Holding Holding, int Count, int Windows, TimeSpan Window) : WorkerRequest;
 
-/// <summary>What a <see cref="HoldRequest"/> holds.</summary>
+/// <summary>Specifies how a <see cref="HoldRequest"/> holds its locks.</summary>
 internal enum Holding
 {
-    /// <summary>Leases of ours.</summary>
+    /// <summary>Individual RedisLocking leases.</summary>
     Leases,
 
-    /// <summary>Leases of ours that belong to one session.</summary>
+    /// <summary>RedisLocking leases that belong to one session.</summary>
     Session,
 
-    /// <summary>The baseline: a lock, a timer and a task each.</summary>
+    /// <summary>The baseline, which uses a timer and a task per lock.</summary>
     TimerPerLease,
 }
 
-/// <param name="CpuShares">Of one core, by window.</param>
-/// <param name="BytesPerLease">What the heap grew by, per lease.</param>
-/// <param name="Timers">How many timers there were at most, while the leases were held.</param>
-/// <param name="TimersCreated">How many were made meanwhile.</param>
-/// <param name="ScriptCalls">How many scripts were called meanwhile, which is what renews.</param>
-/// <param name="Commands">The same and what ran inside of the scripts.</param>
-/// <param name="Lost">How many leases were not ours in the end.</param>
+/// <param name="CpuShares">The CPU usage in each window, as a fraction of one core.</param>
+/// <param name="BytesPerLease">The heap growth per lease.</param>
+/// <param name="Timers">The peak number of timers while the leases were held.</param>
+/// <param name="TimersCreated">The number of timers created during the measurement.</param>
+/// <param name="ScriptCalls">The number of script calls during the measurement, which are the renewals.</param>
+/// <param name="Commands">The number of commands, including those in scripts.</param>
+/// <param name="Lost">The number of leases that were lost.</param>
 internal sealed record HoldReply(IReadOnlyList<double> CpuShares, double BytesPerLease, long Timers, long TimersCreated, long ScriptCalls, long Commands, int Lost)
     : WorkerReply;
 
-/// <summary>Start waiters, and answer while they wait.</summary>
+/// <summary>Starts waiters, and replies while they're still waiting.</summary>
 internal sealed record BeginWaitingRequest(Awaited Awaited, int Waiters) : WorkerRequest;
 
 internal enum Awaited
@@ -134,52 +137,52 @@ internal enum Awaited
     Election,
 }
 
-/// <summary>Tell by how many bytes the heap has grown since the waiters began.</summary>
+/// <summary>Requests the heap growth in bytes since the waiters started.</summary>
 internal sealed record WeighWaitersRequest : WorkerRequest;
 
-/// <summary>Acquire and release free locks one by one for so long, and tell the pairs a second.</summary>
+/// <summary>Acquires and releases free locks sequentially for a duration, and returns the pairs per second.</summary>
 internal sealed record FreeLocksRequest(TimeSpan Length) : WorkerRequest;
 
-/// <summary>Let each waiter release its lock as soon as it gets it, and tell how many got it.</summary>
+/// <summary>Makes each waiter release its lock as soon as it acquires it, and returns the number that acquired one.</summary>
 internal sealed record ServeWaitersRequest : WorkerRequest;
 
-/// <summary>Watch a key of a versioned store, after a revision. A worker has one watch, which ends with the process.</summary>
+/// <summary>Watches a key of a versioned store after a revision. A worker has one watch, which runs until the process exits.</summary>
 internal sealed record WatchStoreRequest(string KeyPrefix, string Key, long After) : WorkerRequest;
 
-/// <summary>Watch a key of etcd instead, from now on.</summary>
+/// <summary>Watches an etcd key instead of a store key.</summary>
 internal sealed record WatchEtcdRequest(Uri Address, string Key) : WorkerRequest;
 
-/// <summary>Wait until the watch has its next change.</summary>
+/// <summary>Waits for the watch's next change.</summary>
 internal sealed record NextChangeRequest : WorkerRequest;
 
-/// <param name="At">When the watch returned the change.</param>
+/// <param name="At">The timestamp at which the watch returned the change.</param>
 internal sealed record ChangeReply(long At) : WorkerReply;
 
-/// <summary>Let tasks take random pairs of locks one by one.</summary>
-/// <param name="Options">How their provider treats deadlocks.</param>
-/// <param name="Locks">How many locks they choose from.</param>
-/// <param name="Tasks">How many tasks there are.</param>
-/// <param name="Wait">How long a task waits for a lock at most.</param>
-/// <param name="StartAt">When they all start, in every process.</param>
-/// <param name="Length">How long they begin new waits.</param>
+/// <summary>Starts tasks that acquire random pairs of locks sequentially.</summary>
+/// <param name="Options">The provider's deadlock options.</param>
+/// <param name="Locks">The number of locks to choose from.</param>
+/// <param name="Tasks">The number of tasks.</param>
+/// <param name="Wait">The maximum wait for a lock.</param>
+/// <param name="StartAt">The timestamp at which all processes start.</param>
+/// <param name="Length">The time after which tasks start no new waits.</param>
 internal sealed record DeadlockRequest(DeadlockOptions Options, int Locks, int Tasks, TimeSpan Wait, long StartAt, TimeSpan Length) : WorkerRequest;
 
-/// <param name="InTime">Pairs that were completed before the end.</param>
+/// <param name="InTime">The number of pairs completed during the turn.</param>
 /// <param name="Waits">All waits for a second lock, and the failed waits for a first one.</param>
 internal sealed record DeadlockReply(long InTime, IReadOnlyList<RecordedWait> Waits) : WorkerReply;
 
 /// <param name="Held">The lock that the task held during the wait, if any.</param>
 /// <param name="Wanted">The lock that it waited for.</param>
-/// <param name="From">When the acquire was called.</param>
-/// <param name="Until">When it had returned or thrown.</param>
-/// <param name="Outcome">How the wait ended.</param>
+/// <param name="From">The timestamp of the acquire call.</param>
+/// <param name="Until">The timestamp at which the call returned or threw.</param>
+/// <param name="Outcome">The result of the wait.</param>
 internal sealed record RecordedWait(int? Held, int Wanted, long From, long Until, WaitOutcome Outcome);
 
 internal enum WaitOutcome
 {
     Granted,
 
-    /// <summary>The wait failed before its limit.</summary>
+    /// <summary>The wait failed before its timeout.</summary>
     Interrupted,
 
     TimedOut,

@@ -10,7 +10,7 @@ internal sealed class WatchWork
 {
     private readonly Channel<long> _arrivals = Channel.CreateUnbounded<long>();
 
-    /// <summary>Completes when the watch has ended and closed its client.</summary>
+    /// <summary>Gets a task that completes when the watch has stopped and closed its client.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;
 
     public WorkerReply Start(RedisClient redis, WatchStoreRequest request, CancellationToken ended)

@@ -6,7 +6,7 @@ using RedisLocking.Benchmarks.Participants;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>What a worker process has, and does on request.</summary>
+/// <summary>Holds the state of a worker process and handles its requests.</summary>
 internal sealed class Worker : IAsyncDisposable
 {
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(60);
@@ -21,7 +21,7 @@ internal sealed class Worker : IAsyncDisposable
     private string _keyPrefix = "";
     private IAsyncDisposable? _held;
 
-    private RedisClient Redis => _redis ?? throw new InvalidOperationException("The first request is to connect.");
+    private RedisClient Redis => _redis ?? throw new InvalidOperationException("The first request must be a ConnectRequest.");
 
     public Task<WorkerReply> AnswerAsync(WorkerRequest request, CancellationToken ended) => request switch
     {
@@ -40,7 +40,7 @@ internal sealed class Worker : IAsyncDisposable
         WatchEtcdRequest watch => _watch.StartAsync(watch, ended),
         NextChangeRequest => _watch.NextAsync(ended),
         DeadlockRequest deadlock => new DeadlockWork(Redis, _keyPrefix, deadlock).RunAsync(ended),
-        _ => throw new InvalidDataException($"{request} is no request that a worker knows."),
+        _ => throw new InvalidDataException($"{request} is not a supported request."),
     };
 
     public async ValueTask DisposeAsync()

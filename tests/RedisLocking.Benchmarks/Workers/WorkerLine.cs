@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>A message as one line.</summary>
+/// <summary>Serializes a message as one line of JSON.</summary>
 internal static class WorkerLine
 {
     public static string Write<T>(T message) => JsonSerializer.Serialize(message);

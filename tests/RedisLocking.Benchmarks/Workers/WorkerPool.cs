@@ -1,6 +1,6 @@
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>Several worker processes, connected, and asked all at once.</summary>
+/// <summary>Manages a group of connected worker processes.</summary>
 internal sealed class WorkerPool : IAsyncDisposable
 {
     private readonly WorkerProcess[] _workers;
@@ -26,7 +26,7 @@ internal sealed class WorkerPool : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks the first so many workers, all unless told, each for its own.</summary>
+    /// <summary>Sends a request to each of the first <paramref name="processes"/> workers, or to all by default, and returns their replies.</summary>
     public Task<TReply[]> AskAllAsync<TReply>(Func<int, WorkerRequest> request, int? processes = null, TimeSpan takes = default)
         where TReply : WorkerReply =>
         Task.WhenAll(_workers.Take(processes ?? _workers.Length).Select((worker, index) => worker.AskAsync<TReply>(request(index), takes)));

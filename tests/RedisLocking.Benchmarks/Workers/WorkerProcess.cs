@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>This program, started as a worker. It ends when its input does, so it never outlives this process.</summary>
+/// <summary>Runs another copy of this program as a worker. The worker exits when its input closes, so it never outlives this process.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
@@ -27,21 +27,21 @@ internal sealed class WorkerProcess : IAsyncDisposable
         return new WorkerProcess(Process.Start(start)!, stop);
     }
 
-    /// <summary>Sends a request and waits for its reply; one at a time.</summary>
+    /// <summary>Sends a request and waits for its reply. Only one request can be pending.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="takes">How long it takes when all is well; the worker has a minute and a half more.</param>
+    /// <param name="takes">The expected duration. The call times out 90 seconds after that.</param>
     public async Task<TReply> AskAsync<TReply>(WorkerRequest request, TimeSpan takes = default)
         where TReply : WorkerReply
     {
         await _process.StandardInput.WriteLineAsync(WorkerLine.Write(request));
         await _process.StandardInput.FlushAsync(_stop);
         var line = await _process.StandardOutput.ReadLineAsync(_stop).AsTask().WaitAsync(takes + Patience, _stop)
-            ?? throw new InvalidOperationException($"A worker process ended when it was asked for {request}.");
+            ?? throw new InvalidOperationException($"A worker process exited while handling {request}.");
         return WorkerLine.Read<WorkerReply>(line) switch
         {
             TReply reply => reply,
-            FailedReply failed => throw new InvalidOperationException($"A worker process failed when it was asked for {request}. {failed.Exception}"),
-            var other => throw new InvalidDataException($"A worker process answered {other} when it was asked for {request}."),
+            FailedReply failed => throw new InvalidOperationException($"A worker process failed to handle {request}. {failed.Exception}"),
+            var other => throw new InvalidDataException($"A worker process returned {other} for {request}."),
         };
     }
 

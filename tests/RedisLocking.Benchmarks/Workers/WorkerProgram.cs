@@ -2,7 +2,7 @@ using System.Threading.Channels;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>The worker's side of the lines: one request after the other, until the input ends.</summary>
+/// <summary>Implements the worker process, which handles requests sequentially until its input closes.</summary>
 internal static class WorkerProgram
 {
     /// <summary>The hidden first argument that makes this program a worker.</summary>
@@ -10,7 +10,7 @@ internal static class WorkerProgram
 
     public static async Task RunAsync(TextReader input, TextWriter output)
     {
-        // The input ends when the tool is done, or has died: then a request that is still running is given up.
+        // The input closes when the parent process finishes or crashes, which cancels any running request.
         using var ended = new CancellationTokenSource();
         var requests = Channel.CreateUnbounded<WorkerRequest>();
         var reading = ReadAsync(input, requests.Writer, ended);
@@ -28,7 +28,7 @@ internal static class WorkerProgram
 
     private static async Task ReadAsync(TextReader input, ChannelWriter<WorkerRequest> requests, CancellationTokenSource ended)
     {
-        // Reading the console's input blocks its thread, whatever the method is called.
+        // Reading console input blocks a thread even with the async methods, so use a dedicated thread.
         await Task.Factory.StartNew(
             () =>
             {
