@@ -6,7 +6,7 @@ namespace DocumentEditor;
 public static class Problems
 {
     public static ProblemHttpResult SomebodyElseEdits(string? editor) => Problem(StatusCodes.Status409Conflict,
-        "Somebody else is editing", $"{editor ?? "Somebody"} is editing this document.");
+        "Another user is editing", $"{editor ?? "Another user"} is editing this document.");
 
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
     public static ProblemHttpResult EditHasEnded() => Problem(StatusCodes.Status410Gone,
@@ -16,7 +16,7 @@ public static class Problems
         "Not your edit", "The handle does not belong to your edit of this document.");
 
     public static ProblemHttpResult InvalidText() => Problem(StatusCodes.Status400BadRequest,
-        "The text is not valid", $"A text has at most {Documents.Document.MaxLength:N0} characters, and none of them is U+0000.");
+        "The text is not valid", $"The text must have at most {Documents.Document.MaxLength:N0} characters and must not contain U+0000.");
 
     public static ProblemHttpResult InvalidUserName() => Problem(StatusCodes.Status400BadRequest,
         "The name is not valid", $"A name has 1 to {SignIn.UserName.MaxLength} characters, and no control characters.");

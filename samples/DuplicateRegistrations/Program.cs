@@ -41,7 +41,7 @@ try
 }
 catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
 {
-    Console.Error.WriteLine("Stopped, and everything that was started with it.");
+    Console.Error.WriteLine("Canceled. All child processes were stopped.");
     return Stopped;
 }
 catch (Exception failure) when (failure is ChildFailedException or RedisUnreachableException or RedisException or HttpRequestException)

@@ -18,8 +18,8 @@ internal static class CommandLineParser
           --json             print one JSON object and nothing else
           --help             print this
 
-        Exit code: 0 with the lock every user was registered once and no lock was left, and every client got its response; 1 not so, or something failed;
-        2 the options are wrong; 130 stopped by Ctrl+C.
+        Exit code: 0 with the lock every user was registered once and no lock was left, and every client got its response; 1 a check or the run failed;
+        2 the options are invalid; 130 stopped by Ctrl+C.
         """;
 
     public static JobOptions Parse(IReadOnlyList<string> arguments)

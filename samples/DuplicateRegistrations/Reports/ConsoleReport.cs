@@ -33,11 +33,16 @@ internal static class ConsoleReport
 
         console.MarkupLineInterpolated($"Without the lock: {without.UsersStored} rows for {without.Users} users.");
         if (with.LostAnswers is { } lost)
-            console.MarkupLineInterpolated($"{lost.Lost} of {lost.Clients} clients hung up before their answer came. All sent the request again with its Idempotency-Key; {lost.Registered} read 201 with the id of their one row.");
+        {
+            console.MarkupLineInterpolated($"{lost.Lost} of {lost.Clients} clients disconnected before the response arrived.");
+            console.MarkupLineInterpolated(
+                $"All clients retried with the same Idempotency-Key, and {lost.Registered} received 201 with the ID of their only row.");
+        }
+
         if (with.IsAsItShouldBe)
             console.MarkupLineInterpolated($"[green]With the lock: every user was registered once, everyone else got 409, and no lock was left behind.[/]");
         else
-            console.MarkupLineInterpolated($"[red]With the lock it is not as it should be: see the table.[/]");
+            console.MarkupLineInterpolated($"[red]With the lock: a check failed. See the table.[/]");
 
         void Row(string what, long? withoutLock, long? withLock) => table.AddRow(what, Text(withoutLock), Text(withLock));
     }

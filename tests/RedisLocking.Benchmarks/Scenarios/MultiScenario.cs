@@ -9,7 +9,7 @@ internal sealed class MultiScenario : IScenario
 {
     public string Name => "multi";
 
-    public string Summary => "several locks at once";
+    public string Summary => "acquire multiple locks in one call";
 
     public TimeSpan Takes => TimeSpan.FromSeconds(25);
 

@@ -95,7 +95,7 @@ public sealed class CampaignTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         var elected = await service.Http.PostAsync("/v1/elections/billing", new { value = "first", ttl = "2s" });
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/elections/billing")).Status == HttpStatusCode.NotFound, "nobody leads");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/elections/billing")).Status == HttpStatusCode.NotFound, "there is no leader");
 
         (await service.Http.PutAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
         (await service.Http.PostAsync("/v1/elections/billing", new { value = "second" })).Token.ShouldBeGreaterThan(elected.Token);

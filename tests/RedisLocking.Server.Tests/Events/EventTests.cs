@@ -78,7 +78,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var one = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var other = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await other.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both hear each other");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
 
         var granted = await one.Http.PostAsync("/v1/locks/order:1");
         await one.Http.DeleteAsync(granted.Lease);
@@ -95,7 +95,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var production = await StartAsync(2);
         await using var replica = await StartAsync(2);
         await using var events = await replica.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 3, "all hear each other");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 3, "all are subscribed");
 
         await staging.Http.DeleteAsync((await staging.Http.PostAsync("/v1/locks/order:1")).Lease);
         await Task.Delay(TimeSpan.FromMilliseconds(500)); // Longer than events are gathered for a message.
@@ -115,7 +115,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
         var channel = $"{prefix}:service:events";
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service hears others");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
 
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         byte[] message = [.. Guid.NewGuid().ToByteArray(), .. Encoding.UTF8.GetBytes($$"""[{"type":"refused","name":"order:1","at":"{{TimeProvider.System.GetUtcNow():O}}"}]""")];
@@ -135,7 +135,7 @@ public sealed class EventTests(RedisServerFixture redis)
 
         await server.RestartAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service hears others");
+        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service is subscribed");
     }
 
     // The order matters because an acquisition that is applied after its release is dropped.
@@ -145,7 +145,7 @@ public sealed class EventTests(RedisServerFixture redis)
         var channel = $"{Guid.NewGuid():N}:service:events";
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={channel.Split(':')[0]}");
         await using var events = await service.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service hears others");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         var names = Enumerable.Range(0, 400).Select(number => $"order:{number}").ToArray();
         var replica = Guid.NewGuid().ToByteArray();

@@ -97,8 +97,8 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         (await _cut.Http.DeleteAsync(granted.Lease, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         RestoreRedis();
 
-        await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease has ended");
-        await Eventually.BecomesTrueAsync(() => _log.Count("The release of lock 'a' has completed") == 1, "the log says so");
+        await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
+        await Eventually.BecomesTrueAsync(() => _log.Count("The release of lock 'a' has completed") == 1, "the release is logged");
     }
 
     [Fact]

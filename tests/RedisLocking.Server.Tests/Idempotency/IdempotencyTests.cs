@@ -103,7 +103,7 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
         Answer? again = null;
         await Eventually.BecomesTrueAsync(
-            async () => (again = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable, "Redis answers");
+            async () => (again = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable, "Redis is available");
 
         again!.Status.ShouldBe(HttpStatusCode.Created);
     }

@@ -48,7 +48,7 @@ public sealed class LimitTests
         answers.Count(answer => answer.Status == HttpStatusCode.TooManyRequests).ShouldBeGreaterThan(0);
         answers.Count(answer => answer.Status == HttpStatusCode.NotFound).ShouldBeGreaterThanOrEqualTo(20);
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are answered again");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are accepted again");
     }
 
     [Fact]

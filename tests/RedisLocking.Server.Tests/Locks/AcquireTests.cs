@@ -75,7 +75,7 @@ public sealed class AcquireTests(RedisServerFixture redis)
         await hangUp.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(second);
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:42"))["waiters"] == "0", "nobody waits");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:42"))["waiters"] == "0", "the queue is empty");
         await service.Http.DeleteAsync(first.Lease);
         (await service.Http.PostAsync("/v1/locks/order:42")).Status.ShouldBe(HttpStatusCode.Created);
     }
@@ -107,7 +107,7 @@ public sealed class AcquireTests(RedisServerFixture redis)
         await using var service = await StartAsync(store);
         var granted = await service.Http.PostAsync("/v1/locks/order:42", new { ttl = "100ms" });
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease has ended");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease has expired");
     }
 
     private Task<TestService> StartAsync(string store) => store == "redis" ? TestService.StartAsync(redis.Server) : TestService.StartAsync();

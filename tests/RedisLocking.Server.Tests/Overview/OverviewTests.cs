@@ -55,7 +55,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/overview")).Json.GetProperty("waiters").GetInt32() == 3, "three requests wait");
         (await service.Http.GetAsync("/v1/locks/order:1")).Json.GetProperty("waiters").GetInt32().ShouldBe(3);
         await Eventually.BecomesTrueAsync(
-            async () => (await service.Http.GetAsync("/v1/contention")).Json.GetProperty("locks").EnumerateArray().Any(one => one.GetProperty("waiters").GetInt32() == 3), "the contention names the lock although no wait has ended");
+            async () => (await service.Http.GetAsync("/v1/contention")).Json.GetProperty("locks").EnumerateArray().Any(one => one.GetProperty("waiters").GetInt32() == 3), "the lock is listed as contended before any wait completes");
 
         await service.Http.DeleteAsync("/v1/locks/order:1");
         await Task.WhenAll(waiting);

@@ -39,7 +39,7 @@ public sealed class SharedWorkTests
     public async Task It_rests_for_ten_times_as_long_as_it_took_unless_it_is_urgent()
     {
         var first = _work.DoneAsync();
-        await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "it has begun");
+        await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
         _time.Advance(TimeSpan.FromSeconds(3));
         await EndRunAsync(1);
         await first.WithPatience();
@@ -61,7 +61,7 @@ public sealed class SharedWorkTests
     public async Task After_a_failure_the_next_request_begins_it_again()
     {
         var first = _work.DoneAsync();
-        await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "it has begun");
+        await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
         _runs.Last().SetException(new InvalidOperationException("no answer"));
         await Should.ThrowAsync<InvalidOperationException>(() => first.WithPatience());
 
@@ -72,7 +72,7 @@ public sealed class SharedWorkTests
 
     private async Task EndRunAsync(int number)
     {
-        await Eventually.BecomesTrueAsync(() => _runs.Count == number, $"run {number} has begun");
+        await Eventually.BecomesTrueAsync(() => _runs.Count == number, $"run {number} has started");
         _runs.Last().SetResult();
     }
 }

@@ -144,7 +144,7 @@ public sealed class FullRedisTests
 
     // The service can cache the memory usage for one second.
     private static Task UntilRefusedAsync(TestService service) =>
-        Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are refused");
+        Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are rejected");
 
     private static async Task ShouldRefuseWritesAsync(TestService service, string cause)
     {

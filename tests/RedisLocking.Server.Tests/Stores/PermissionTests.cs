@@ -18,7 +18,7 @@ public sealed class PermissionTests
         string[] settings = ["Redis:KeyPrefix=locks", "Store:KeyPrefix=store", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30"];
         await using var service = await TestService.StartAsync(redis.Server, settings);
         await using var other = await TestService.StartAsync(redis.Server, settings);
-        await Eventually.BecomesTrueAsync(async () => (await redis.Administrator.SendAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 2, "both hear each other");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Administrator.SendAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 2, "both are subscribed");
         await using var events = await other.Http.ListenAsync();
 
         var granted = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));

@@ -19,7 +19,7 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         (_one, _other) = (await StartReplicaAsync(), await StartReplicaAsync());
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{_prefix}:service:events")).Items[1].Number == 2, "both hear each other");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{_prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
     }
 
     public async ValueTask DisposeAsync()

@@ -99,7 +99,7 @@ public sealed class DashboardTests(ChartTools tools)
         var lease = await LeaseAsync(await Ask("a", "0s"));
         (await Ask("a", "0s")).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         var waiter = Ask("a", "30s");
-        await Eventually.BecomesTrueAsync(async () => (await http.GetFromJsonAsync<JsonObject>("v1/locks/a"))!.Text("waiters") == "1", "somebody waits");
+        await Eventually.BecomesTrueAsync(async () => (await http.GetFromJsonAsync<JsonObject>("v1/locks/a"))!.Text("waiters") == "1", "a request is waiting");
         (await Ask("a", "1s")).StatusCode.ShouldBe(HttpStatusCode.TooManyRequests);
         (await http.PutAsync($"v1/leases/{lease}", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         (await http.DeleteAsync($"v1/leases/{lease}")).StatusCode.ShouldBe(HttpStatusCode.NoContent);
@@ -107,7 +107,7 @@ public sealed class DashboardTests(ChartTools tools)
 
         var page = "";
         await Eventually.BecomesTrueAsync(
-            async () => (page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"))).Contains("redis_memory_used", StringComparison.Ordinal), "the service has looked at Redis");
+            async () => (page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"))).Contains("redis_memory_used", StringComparison.Ordinal), "the service has measured the memory of Redis");
         return page;
     }
 

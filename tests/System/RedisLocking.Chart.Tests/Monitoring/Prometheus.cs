@@ -33,7 +33,7 @@ internal sealed partial class Prometheus : IAsyncDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder, "prometheus.yml"), Configuration);
         var process = _process = ServerProcess.Start(_folder, "prometheus", "--web.enable-lifecycle", $"--web.listen-address={_http.BaseAddress!.Authority}");
         await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Server is ready", StringComparison.Ordinal), "Prometheus is ready");
-        process.HasExited.ShouldBeFalse($"Prometheus has ended. 'tests/run.sh install alerts' installs it.\n{process.Log}");
+        process.HasExited.ShouldBeFalse($"Prometheus exited. 'tests/run.sh install alerts' installs it.\n{process.Log}");
     }
 
     public async Task AddRulesAsync(string name, string rules)

@@ -25,7 +25,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         using var redis = await StartAsync(chart, container, password);
         try
         {
-            await Eventually.BecomesTrueAsync(() => AnswersAsync(container, password), "Redis answers its probes");
+            await Eventually.BecomesTrueAsync(() => AnswersAsync(container, password), "the readiness probe succeeds");
 
             (await AnswersAsync(container, "another")).ShouldBeFalse();
             (await AskAsync(password, "CONFIG", "GET", "appendonly")).ShouldBe("appendonly\nyes\n");

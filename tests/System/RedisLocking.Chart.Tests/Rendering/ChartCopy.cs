@@ -23,7 +23,7 @@ internal sealed class ChartCopy : IDisposable
     {
         var path = Path.Combine(Folder, file);
         var before = File.ReadAllText(path);
-        (before.Split(text).Length - 1).ShouldBe(1, $"{file} should say once: {text}");
+        (before.Split(text).Length - 1).ShouldBe(1, $"{file} must contain this text exactly once: {text}");
         File.WriteAllText(path, before.Replace(text, other, StringComparison.Ordinal));
     }
 

@@ -15,7 +15,7 @@ public sealed class PartitionTests(ChartTools tools) : RunningChart(tools)
         Pods[2].Pause();
 
         (await Client.TryTakeAsync()).ShouldBe(HttpStatusCode.ServiceUnavailable);
-        await UntilAsync(async () => await Client.TryRenewAsync() == HttpStatusCode.ServiceUnavailable, "renewals are refused");
+        await UntilAsync(async () => await Client.TryRenewAsync() == HttpStatusCode.ServiceUnavailable, "renewals are rejected");
         Pods[1].Resume();
         Pods[2].Resume();
         await Client.ShouldHaveLostNothingAsync();

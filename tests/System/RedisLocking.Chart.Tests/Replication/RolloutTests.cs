@@ -42,7 +42,7 @@ public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
 
         foreach (var process in new[] { fourth.Redis, fourth.Sentinel })
         {
-            await UntilAsync(() => Task.FromResult(process.HasExited), "the container has ended");
+            await UntilAsync(() => Task.FromResult(process.HasExited), "the container has exited");
             process.Log.ShouldContain("scale its StatefulSet back to 3");
         }
     }

@@ -13,7 +13,7 @@ public sealed class BrokenTemplateTests(ChartTools tools)
         { "server/service.yaml", "  selector:\n    {{- include \"redis-locking.selectorLabels\" $component | nindent 4 }}", "  selector: { app.kubernetes.io/component: sever }", "Service locks-redis-locking selects 0 kinds of pods" },
         { "server/deployment.yaml", "          imagePullPolicy:", "          imagePolicy:", "must NOT have additional properties {\"additionalProperty\":\"imagePolicy\"}" },
         { "redis/stateful-set.yaml", "        - name: run\n          emptyDir:", "        - name: ran\n          emptyDir:", "mounts the volume run, which does not exist" },
-        { "server/deployment.yaml", "path: /readyz", "path: /ready", "asks for /ready, which the service does not answer" },
+        { "server/deployment.yaml", "path: /readyz", "path: /ready", "requests /ready, which the service does not serve" },
         { "redis/_connection.tpl", "default (include \"redis-locking.redis.fullname\" .)", "default \"redis-secret\"", "asks for the Secret and key redis-secret/redis-password, which does not exist" },
 
         // One error for each remaining rule.
@@ -28,7 +28,7 @@ public sealed class BrokenTemplateTests(ChartTools tools)
             "the pod of Deployment locks-redis-locking may not reach the pod of StatefulSet locks-redis-locking-redis"
         },
         { "redis/network-policy.yaml", "[Ingress, Egress]", "[Ingress]", "no NetworkPolicy says both who may reach the pod of StatefulSet locks-redis-locking-redis" },
-        { "_names.tpl", "readOnlyRootFilesystem: true", "readOnlyRootFilesystem: false", "it is not so that server in the pod of Deployment locks-redis-locking has a root folder that is read only" },
+        { "_names.tpl", "readOnlyRootFilesystem: true", "readOnlyRootFilesystem: false", "violated rule: server in the pod of Deployment locks-redis-locking has a root folder that is read only" },
         { "redis/_connection.tpl", "password=$(REDIS_PASSWORD)\" (include", "password=$(REDIS_SECRET)\" (include", "expands REDIS_SECRET, which is not set above it" },
     };
 

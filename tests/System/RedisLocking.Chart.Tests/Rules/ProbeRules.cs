@@ -23,9 +23,9 @@ internal static class ProbeRules
                 if (probe is null || (request is null && probe["exec"] is null))
                     yield return $"{container} has no {name}";
                 if (request is not null && !paths.Contains(request.Text("path")))
-                    yield return $"the {name} of {container} asks for {request.Text("path")}, which the service does not answer; it answers {string.Join(", ", paths)}";
+                    yield return $"the {name} of {container} requests {request.Text("path")}, which the service does not serve; use {string.Join(", ", paths)}";
                 if (request is not null && !container.Pod.HasPort(request["port"]!))
-                    yield return $"the {name} of {container} asks at port {request["port"]}, which is not open";
+                    yield return $"the {name} of {container} uses port {request["port"]}, which is not open";
             }
         }
     }

@@ -19,7 +19,7 @@ internal static class SecretRules
 
     /// <summary>Reports Secret keys that the values specify but no pod uses.</summary>
     private static IEnumerable<string> Unasked(RenderedChart chart, IReadOnlyCollection<string> existing) =>
-        existing.Except(References(chart).Select(reference => reference.Key)).Select(key => $"nobody asks for {key}, which the values name");
+        existing.Except(References(chart).Select(reference => reference.Key)).Select(key => $"no pod uses {key}, which the values specify");
 
     private static IEnumerable<string> Told(RenderedChart chart) =>
         from secret in chart.Of("Secret")

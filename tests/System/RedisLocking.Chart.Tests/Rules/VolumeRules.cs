@@ -13,7 +13,7 @@ internal static class VolumeRules
             foreach (var missing in mounts.Select(mount => mount.Text("name")!).Except(pod.VolumeNames))
                 yield return $"{pod} mounts the volume {missing}, which does not exist";
             foreach (var unused in pod.VolumeNames.Except(mounts.Select(mount => mount.Text("name")!)))
-                yield return $"{pod} has the volume {unused}, which nobody mounts";
+                yield return $"{pod} has the volume {unused}, which no container mounts";
             foreach (var twice in pod.VolumeNames.GroupBy(name => name).Where(group => group.Count() > 1))
                 yield return $"{pod} has two volumes {twice.Key}";
             foreach (var map in pod.Volumes.Select(volume => volume["configMap"].Text("name")).OfType<string>())

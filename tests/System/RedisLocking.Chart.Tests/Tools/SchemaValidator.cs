@@ -28,7 +28,7 @@ internal sealed class SchemaValidator : IAsyncDisposable
             await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(new { manifest }));
             await _process.StandardInput.FlushAsync();
             var answer = JsonNode.Parse(await _process.StandardOutput.ReadLineAsync().WithPatience()
-                ?? throw new InvalidOperationException("validate.mjs ended: its errors stand above."))!;
+                ?? throw new InvalidOperationException("validate.mjs exited. See its errors above."))!;
             return new RenderedChart(
                 [.. answer["objects"]!.AsArray().Select(node => new KubeObject(node!.AsObject()))],
                 [.. answer["errors"]!.AsArray().Select(node => node!.GetValue<string>())]);

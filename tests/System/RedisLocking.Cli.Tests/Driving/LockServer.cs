@@ -83,13 +83,13 @@ internal sealed class LockServer : IAsyncDisposable
                 return line[(start + listening.Length)..].Trim();
             }
         }
-        throw new InvalidOperationException("The lock service ended while it started.");
+        throw new InvalidOperationException("The lock service exited during startup.");
     }
 
     private async Task<bool> IsReadyAsync(HttpClient http)
     {
         if (_process.HasExited)
-            throw new InvalidOperationException($"The lock service ended with {_process.ExitCode}.");
+            throw new InvalidOperationException($"The lock service exited with code {_process.ExitCode}.");
         try
         {
             using var ready = await http.GetAsync(new Uri(Address + "/readyz"));

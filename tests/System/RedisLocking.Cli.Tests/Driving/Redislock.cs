@@ -80,7 +80,7 @@ internal sealed partial class Redislock : IAsyncDisposable
     {
         var line = await _process.StandardOutput.ReadLineAsync().WithPatience();
         if (line is null)
-            throw new InvalidOperationException($"redislock ended with {(await EndAsync()).ExitCode}, and said: {await _error.WithPatience()}");
+            throw new InvalidOperationException($"redislock exited with code {(await EndAsync()).ExitCode}. Standard error: {await _error.WithPatience()}");
         _read.AppendLine(line);
         return line;
     }
@@ -92,7 +92,7 @@ internal sealed partial class Redislock : IAsyncDisposable
             lock (_said)
                 return _said.ToString().Contains(text, StringComparison.Ordinal);
         },
-        $"redislock said '{text}'");
+        $"redislock wrote '{text}'");
 
     public async Task WriteAsync(string text)
     {

@@ -69,7 +69,7 @@ internal sealed partial class ApiProcess : IAsyncDisposable
                 return new Uri(match.Groups[1].Value);
         }
 
-        throw new InvalidOperationException("The API has ended.");
+        throw new InvalidOperationException("The API exited.");
     }
 
     // The API would block if its output pipe filled up.

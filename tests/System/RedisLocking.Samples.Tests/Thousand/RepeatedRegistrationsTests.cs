@@ -68,7 +68,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await Should.ThrowAsync<HttpRequestException>(() => lost.WithPatience());
 
         HttpResponseMessage answer = null!;
-        await Eventually.BecomesTrueAsync(async () => (answer = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed server has ended");
+        await Eventually.BecomesTrueAsync(async () => (answer = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed instance has expired");
         answer.StatusCode.ShouldBe(HttpStatusCode.Created);
         answer.Headers.GetValues("Idempotent-Replayed").ShouldBe(["true"]);
         (await answer.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id.ShouldBe((await _database.UsersAsync()).ShouldHaveSingleItem().Id);

@@ -60,7 +60,7 @@ internal sealed class RepeatingClients(CutSite site) : IDisposable
             }
         }
 
-        Surprises.Enqueue($"{name}: no answer within {Patience.TotalMinutes} minutes");
+        Surprises.Enqueue($"{name}: no response within {Patience.TotalMinutes} minutes");
         return null;
     }
 
