@@ -17,7 +17,9 @@ public static class EditorServices
             services.AddInMemoryLocking();
 
         services.AddOptions<EditorOptions>().BindConfiguration("Editor")
-            .Validate(editor => editor.Ttl >= TimeSpan.FromSeconds(1) && editor.Ttl <= TimeSpan.FromHours(1), "Editor:Ttl must be between a second and an hour.")
+            .Validate(
+                editor => editor.Ttl >= TimeSpan.FromSeconds(1) && editor.Ttl <= TimeSpan.FromHours(1),
+                "Editor:Ttl must be between a second and an hour.")
             .ValidateOnStart();
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<EditorView>();

@@ -22,10 +22,17 @@ internal static class Job
         }
 
         await using var garnet = EmbeddedGarnet.Start();
-        return await RunAsync(options, progress, "Garnet", $"There is no redis-server on the PATH, so Garnet serves at {garnet.Endpoint}", garnet.Endpoint, cancellationToken);
+        return await RunAsync(
+            options,
+            progress,
+            "Garnet",
+            $"There is no redis-server on the PATH, so Garnet serves at {garnet.Endpoint}",
+            garnet.Endpoint,
+            cancellationToken);
     }
 
-    private static async Task<JobResult> RunAsync(JobOptions options, IJobProgress progress, string server, string what, string endpoint, CancellationToken cancellationToken)
+    private static async Task<JobResult> RunAsync(
+        JobOptions options, IJobProgress progress, string server, string what, string endpoint, CancellationToken cancellationToken)
     {
         progress.Says($"{what}; {options.Servers} API servers, each a process.");
         await using var redis = await SharedRedis.ConnectAsync(endpoint);

@@ -15,13 +15,16 @@ var time = TimeProvider.System;
 if (args is [WorkerProcess.Verb, var server, var prefix, var seconds])
 {
     await using var shared = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = server, KeyPrefix = prefix });
-    await new TransferWork(shared, $"process {Environment.ProcessId}").RunAsync(TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture)), time);
+    await new TransferWork(shared, $"process {Environment.ProcessId}")
+        .RunAsync(TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture)), time);
     return 0;
 }
 
 var length = TimeSpan.FromSeconds(args.Length > 1 ? double.Parse(args[1], CultureInfo.InvariantCulture) : 20);
 var mine = $"transfers-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
-await using var redis = args.Length > 0 ? new RedisVersionedStore(new RedisStoreOptions { ConnectionString = args[0], KeyPrefix = mine, OperationDeadline = TimeSpan.FromSeconds(10) }) : null;
+await using var redis = args.Length > 0
+    ? new RedisVersionedStore(new RedisStoreOptions { ConnectionString = args[0], KeyPrefix = mine, OperationDeadline = TimeSpan.FromSeconds(10) })
+    : null;
 IVersionedStore store = redis is null ? new InMemoryVersionedStore() : redis;
 
 var bank = new Bank(store);
@@ -35,10 +38,13 @@ var working = redis is not null
     ? crew.RunAsync(Processes, length, killEvery)
     : Task.WhenAll(Enumerable.Range(0, Processes).Select(task => Task.Run(() => new TransferWork(store, $"task {task}").RunAsync(length, time))));
 
-var (snapshots, wrong) = (0, 0);
+var snapshots = 0;
+var wrong = 0;
 while (!working.IsCompleted)
 {
-    wrong += (await bank.ReadAsync(accounts)).Total == expected ? 0 : 1;
+    var ledger = await bank.ReadAsync(accounts);
+    if (ledger.Total != expected)
+        wrong++;
     snapshots++;
 }
 
@@ -49,5 +55,6 @@ var last = await bank.ReadAsync(accounts);
 var lines = await new OrderDesk(store).ReadAsync("audit");
 
 Console.WriteLine($"{last.Sent:N0} transfers in steps, about as many in one; {crew.Killed} processes killed.");
-Console.WriteLine($"The total was {expected:N0} in {snapshots - wrong:N0} of {snapshots:N0} looks, and is {last.Total:N0} now. All have arrived once: {last.IsSettled}. {lines.Count} lines in the order.");
+Console.WriteLine($"The total was {expected:N0} in {snapshots - wrong:N0} of {snapshots:N0} snapshots, and is {last.Total:N0} now.");
+Console.WriteLine($"All transfers arrived exactly once: {last.IsSettled}. The order has {lines.Count} lines.");
 return wrong == 0 && last.Total == expected && last.IsSettled ? 0 : 1;

@@ -12,7 +12,8 @@ public static class Problems
     public const string UnavailableType = "urn:redislocking:samples:RegistrationUnavailable";
 
     public static ProblemHttpResult InvalidUserName() => Problem(StatusCodes.Status400BadRequest, InvalidUserNameType,
-        "The user name is not valid", $"userName must have 1 to {Users.UserName.MaxLength} characters, not counting the white space around it, and neither braces nor control characters.");
+        "The user name is not valid",
+        $"userName must have 1 to {Users.UserName.MaxLength} characters, not counting the white space around it, and neither braces nor control characters.");
 
     public static ProblemHttpResult RegistrationInProgress() => Problem(StatusCodes.Status409Conflict, InProgressType,
         "The registration is in progress", "Another request is registering this user name.");

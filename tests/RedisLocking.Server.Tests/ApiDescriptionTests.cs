@@ -68,13 +68,28 @@ public sealed class ApiDescriptionTests
 
         var document = (await service.Http.GetAsync("/openapi/v1.json")).Json;
 
-        var operations = document.GetProperty("paths").EnumerateObject().SelectMany(path => path.Value.EnumerateObject().Select(method => (Name: $"{method.Name} {path.Name}", method.Value))).ToList();
+        var operations = document.GetProperty("paths")
+            .EnumerateObject()
+            .SelectMany(path => path.Value.EnumerateObject().Select(method => (Name: $"{method.Name} {path.Name}", method.Value)))
+            .ToList();
         operations.Where(one => !one.Value.TryGetProperty("operationId", out _)).Select(one => one.Name).ShouldBeEmpty();
         operations.Select(one => one.Value.GetProperty("operationId").GetString()).ShouldBeUnique();
-        operations.SelectMany(one => one.Value.TryGetProperty("parameters", out var all) ? all.EnumerateArray().Where(parameter => !parameter.TryGetProperty("description", out _)).Select(parameter => $"{one.Name}: {parameter}") : []).ShouldBeEmpty();
+        operations.SelectMany(
+            one => one.Value.TryGetProperty("parameters", out var all)
+                ? all.EnumerateArray().Where(parameter => !parameter.TryGetProperty("description", out _)).Select(parameter => $"{one.Name}: {parameter}")
+                : [])
+            .ShouldBeEmpty();
         operations.SelectMany(one => one.Value.GetProperty("responses").EnumerateObject())
-            .Where(response => response.Name is "429" or "503" && response.Value.TryGetProperty("content", out var content) && content.TryGetProperty("application/problem+json", out _) && !response.Value.GetProperty("headers").TryGetProperty("Retry-After", out _)).ShouldBeEmpty();
-        document.GetProperty("paths").GetProperty("/v1/kv/{key}").GetProperty("get").GetProperty("responses").GetProperty("200").GetProperty("headers").TryGetProperty("ETag", out _).ShouldBeTrue();
+            .Where(
+                response => response.Name is "429" or "503"
+                    && response.Value.TryGetProperty("content", out var content)
+                    && content.TryGetProperty("application/problem+json", out _)
+                    && !response.Value.GetProperty("headers").TryGetProperty("Retry-After", out _))
+            .ShouldBeEmpty();
+        document.GetProperty("paths")
+            .GetProperty("/v1/kv/{key}").GetProperty("get").GetProperty("responses").GetProperty("200").GetProperty("headers")
+            .TryGetProperty("ETag", out _)
+            .ShouldBeTrue();
     }
 
     [Fact]
@@ -84,10 +99,20 @@ public sealed class ApiDescriptionTests
 
         var schemas = (await service.Http.GetAsync("/openapi/v1.json")).Json.GetProperty("components").GetProperty("schemas");
 
-        var fields = schemas.EnumerateObject().SelectMany(schema => schema.Value.TryGetProperty("properties", out var properties) ? properties.EnumerateObject().Select(field => (Name: $"{schema.Name}.{field.Name}", field.Value)) : []).ToList();
+        var fields = schemas.EnumerateObject()
+            .SelectMany(
+                schema => schema.Value.TryGetProperty("properties", out var properties)
+                    ? properties.EnumerateObject().Select(field => (Name: $"{schema.Name}.{field.Name}", field.Value))
+                    : [])
+            .ToList();
         fields.Count.ShouldBeGreaterThan(60);
         fields.Where(field => !field.Value.ToString().Contains("\"description\"", StringComparison.Ordinal)).Select(field => field.Name).ShouldBeEmpty();
-        fields.Where(field => field.Value.TryGetProperty("type", out var type) && type.ToString().Contains("string", StringComparison.Ordinal) && type.ToString().Contains("integer", StringComparison.Ordinal)).Select(field => field.Name).ShouldBeEmpty();
+        fields.Where(
+            field => field.Value.TryGetProperty("type", out var type)
+                && type.ToString().Contains("string", StringComparison.Ordinal)
+                && type.ToString().Contains("integer", StringComparison.Ordinal))
+            .Select(field => field.Name)
+            .ShouldBeEmpty();
         string Field(string schema, string name) => schemas.GetProperty(schema).GetProperty("properties").GetProperty(name).ToString();
         Field("LeaseAnswer", "lease").ShouldContain("\"type\": \"string\"");
         Field("LeaseAnswer", "token").ShouldContain("\"type\": \"integer\"");
@@ -98,8 +123,13 @@ public sealed class ApiDescriptionTests
     }
 
     private static IEnumerable<string?> ParametersOf(JsonElement document, string path, string method) =>
-        document.GetProperty("paths").GetProperty(path).GetProperty(method).GetProperty("parameters").EnumerateArray().Select(parameter => parameter.GetProperty("name").GetString());
+        document.GetProperty("paths")
+            .GetProperty(path).GetProperty(method).GetProperty("parameters").EnumerateArray()
+            .Select(parameter => parameter.GetProperty("name").GetString());
 
     private static IEnumerable<string> ResponsesOf(JsonElement document, string path, string method) =>
-        document.GetProperty("paths").GetProperty(path).GetProperty(method).GetProperty("responses").EnumerateObject().Select(response => response.Name).Order();
+        document.GetProperty("paths")
+            .GetProperty(path).GetProperty(method).GetProperty("responses").EnumerateObject()
+            .Select(response => response.Name)
+            .Order();
 }

@@ -59,7 +59,8 @@ public sealed class MemoryDocumentStore : IDocumentStore
         ArgumentNullException.ThrowIfNull(lease);
         lease.ThrowIfLost();
         if (lease.FencingToken < _seen.GetValueOrDefault(lease.Name))
-            throw new LockLostException(lease.Name, $"A write under lock '{lease.Name}' was rejected because the store has a newer token than {lease.FencingToken}.");
+            throw new LockLostException(
+                lease.Name, $"A write under lock '{lease.Name}' was rejected because the store has a newer token than {lease.FencingToken}.");
         _seen[lease.Name] = lease.FencingToken;
     }
 }

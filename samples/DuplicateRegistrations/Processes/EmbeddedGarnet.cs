@@ -10,7 +10,11 @@ internal sealed class EmbeddedGarnet : IAsyncDisposable
 {
     private readonly GarnetServer _server;
 
-    private EmbeddedGarnet(GarnetServer server, string endpoint) => (_server, Endpoint) = (server, endpoint);
+    private EmbeddedGarnet(GarnetServer server, string endpoint)
+    {
+        _server = server;
+        Endpoint = endpoint;
+    }
 
     public string Endpoint { get; }
 

@@ -12,7 +12,11 @@ internal sealed class PrivateRedis : IAsyncDisposable
 
     private readonly ChildProcess _server;
 
-    private PrivateRedis(ChildProcess server, string endpoint) => (_server, Endpoint) = (server, endpoint);
+    private PrivateRedis(ChildProcess server, string endpoint)
+    {
+        _server = server;
+        Endpoint = endpoint;
+    }
 
     public string Endpoint { get; }
 

@@ -10,7 +10,11 @@ internal sealed partial class WebServer : IAsyncDisposable
 
     private readonly ChildProcess _process;
 
-    private WebServer(ChildProcess process, Uri address) => (_process, Address) = (process, address);
+    private WebServer(ChildProcess process, Uri address)
+    {
+        _process = process;
+        Address = address;
+    }
 
     public Uri Address { get; }
 

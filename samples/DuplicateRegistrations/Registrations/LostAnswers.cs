@@ -19,8 +19,10 @@ internal sealed record LostAnswers(int Clients, int Lost, int Registered)
         var result = new LostAnswers(Math.Min(clients, MostClients), Lost: 0, Registered: 0);
         for (var number = 0; number < result.Clients; number++)
         {
-            var (name, key) = ($"hung-up-{number}", Guid.NewGuid());
-            var (api, nextApi) = (site.Apis[number % site.Apis.Count], site.Apis[(number + 1) % site.Apis.Count]);
+            var name = $"hung-up-{number}";
+            var key = Guid.NewGuid();
+            var api = site.Apis[number % site.Apis.Count];
+            var nextApi = site.Apis[(number + 1) % site.Apis.Count];
             var isLost = !await client.TryRegisterAsync(api, name, key, RegistrationSite.ThinkTime / 2, cancellationToken);
             var id = await client.RegisterAgainAsync(nextApi, name, key, cancellationToken);
             var isRegistered = await client.RowsAsync(api, name, cancellationToken) is [var row] && row.Id == id;

@@ -61,7 +61,8 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
     private async Task<RunResult> InspectAsync(
         RegistrationSite site, RegistrationClient client, Answers answers, int locksLeft, CancellationToken cancellationToken)
     {
-        var (stored, onceEach) = (0, true);
+        var stored = 0;
+        var onceEach = true;
         foreach (var user in _users)
         {
             var rows = await client.RowsAsync(site.Apis[0], user, cancellationToken);

@@ -14,7 +14,11 @@ internal sealed record RunResult(int Users, Answers Answers, int UsersStored, lo
 
     /// <summary>Gets whether each user was registered once, all duplicates were rejected, no lock remains, and every retry succeeded.</summary>
     public bool IsAsItShouldBe =>
-        OnceEach && Answers.Created == Users && Answers.Unexpected == 0 && LocksLeft == 0 && (LostAnswers is null || LostAnswers.Registered == LostAnswers.Clients);
+        OnceEach
+            && Answers.Created == Users
+            && Answers.Unexpected == 0
+            && LocksLeft == 0
+            && (LostAnswers is null || LostAnswers.Registered == LostAnswers.Clients);
 }
 
 /// <summary>Represents the results of both runs.</summary>

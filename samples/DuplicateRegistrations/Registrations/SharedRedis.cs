@@ -8,7 +8,11 @@ internal sealed class SharedRedis : IAsyncDisposable
     private readonly ConnectionMultiplexer _connection;
     private readonly string _run = $"duplicate-registrations:{Guid.NewGuid():N}";
 
-    private SharedRedis(ConnectionMultiplexer connection, string endpoint) => (_connection, Endpoint) = (connection, endpoint);
+    private SharedRedis(ConnectionMultiplexer connection, string endpoint)
+    {
+        _connection = connection;
+        Endpoint = endpoint;
+    }
 
     public string Endpoint { get; }
 

@@ -9,7 +9,8 @@ internal static class ConsoleReport
 {
     public static void Write(IAnsiConsole console, JobResult result)
     {
-        var (without, with) = (result.WithoutLock, result.WithLock);
+        var without = result.WithoutLock;
+        var with = result.WithLock;
         var table = new Table().RoundedBorder()
             .AddColumn("")
             .AddColumn(new TableColumn("without the lock").RightAligned())

@@ -10,7 +10,9 @@ internal static class JsonReport
 
     public static string Write(JobResult result)
     {
-        var (answers, withLock, withoutLock) = (result.WithLock.Answers, result.WithLock, result.WithoutLock);
+        var answers = result.WithLock.Answers;
+        var withLock = result.WithLock;
+        var withoutLock = result.WithoutLock;
         return JsonSerializer.Serialize(
             new
             {

@@ -14,7 +14,8 @@ public sealed class Bank(IVersionedStore store)
     public Task<bool> MoveAsync(string from, string to, int amount) => store.RunAsync(
         async tx =>
         {
-            var (payer, payee) = (await ReadAsync(tx, from), await ReadAsync(tx, to));
+            var payer = await ReadAsync(tx, from);
+            var payee = await ReadAsync(tx, to);
             if (payer.Balance < amount)
                 return false;
             payer.Balance -= amount;

@@ -13,15 +13,24 @@ internal sealed class TransferWork(IVersionedStore store, string name)
 
     public async Task RunAsync(TimeSpan length, TimeProvider time)
     {
-        var (bank, desk, began) = (new Bank(store), new OrderDesk(store), time.GetTimestamp());
+        var bank = new Bank(store);
+        var desk = new OrderDesk(store);
+        var began = time.GetTimestamp();
         for (var round = 1; time.GetElapsedTime(began) < length; round++)
         {
-            var (from, to) = (Random.Shared.Next(AccountNames.Count), Random.Shared.Next(AccountNames.Count - 1));
-            var (payer, payee) = (AccountNames[from], AccountNames[to < from ? to : to + 1]);
+            var from = Random.Shared.Next(AccountNames.Count);
+            var to = Random.Shared.Next(AccountNames.Count - 1);
+            var payer = AccountNames[from];
+            // Skip the payer's index, so that the two accounts differ.
+            var payee = AccountNames[to < from ? to : to + 1];
             var amount = Random.Shared.Next(1, 50);
             try
             {
-                _ = round % 2 == 0 ? await bank.MoveAsync(payer, payee, amount) : await bank.SendAsync(payer, payee, amount);
+                if (round % 2 == 0)
+                    await bank.MoveAsync(payer, payee, amount);
+                else
+                    await bank.SendAsync(payer, payee, amount);
+
                 if (round % 100 == 0)
                     await desk.AddLineAsync("audit", $"{name}: {round}");
             }

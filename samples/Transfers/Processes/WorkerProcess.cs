@@ -14,9 +14,11 @@ internal sealed class WorkerProcess : IDisposable
 
     public static WorkerProcess Start(string redis, string prefix, TimeSpan length)
     {
-        string[] command = [Environment.ProcessPath!, .. Environment.ProcessPath!.EndsWith("dotnet", StringComparison.Ordinal) ? [typeof(WorkerProcess).Assembly.Location] : (string[])[]];
-        string[] arguments = [.. command[1..], Verb, redis, prefix, length.TotalSeconds.ToString(CultureInfo.InvariantCulture)];
-        return new WorkerProcess(Process.Start(new ProcessStartInfo(command[0], arguments))!);
+        // When the program runs through the dotnet host, the assembly is the first argument.
+        var program = Environment.ProcessPath!;
+        string[] hostArguments = program.EndsWith("dotnet", StringComparison.Ordinal) ? [typeof(WorkerProcess).Assembly.Location] : [];
+        string[] arguments = [.. hostArguments, Verb, redis, prefix, length.TotalSeconds.ToString(CultureInfo.InvariantCulture)];
+        return new WorkerProcess(Process.Start(new ProcessStartInfo(program, arguments))!);
     }
 
     /// <summary>Kills the process with SIGKILL to simulate a crash.</summary>

@@ -10,7 +10,8 @@ namespace UserRegistration.Users;
 /// Stores users and unsent grants in PostgreSQL. The lock prevents duplicates from running concurrently, and the fence rejects a write from an
 /// instance that was paused until after its lease expired.
 /// </summary>
-public sealed class PostgresUserStore(NpgsqlDataSource database, SqlFence fence, RegistrationAnswers answers, IOptions<RegistrationOptions> options) : IUserStore
+public sealed class PostgresUserStore(
+    NpgsqlDataSource database, SqlFence fence, RegistrationAnswers answers, IOptions<RegistrationOptions> options) : IUserStore
 {
     private readonly bool _usesFence = options.Value is { UseLock: true, UseFence: true };
 
@@ -69,7 +70,13 @@ public sealed class PostgresUserStore(NpgsqlDataSource database, SqlFence fence,
             {
                 new("INSERT INTO users (id, name, user_name, registered_at) VALUES ($1, $2, $3, $4)")
                 {
-                    Parameters = { new() { Value = user.Id }, new() { Value = name.Normalized }, new() { Value = user.UserName }, new() { Value = user.RegisteredAt } },
+                    Parameters =
+                    {
+                        new() { Value = user.Id },
+                        new() { Value = name.Normalized },
+                        new() { Value = user.UserName },
+                        new() { Value = user.RegisteredAt },
+                    },
                 },
                 new("INSERT INTO points_unsent (user_id, points) VALUES ($1, $2)")
                 {

@@ -12,7 +12,11 @@ public sealed class UserName
     /// <summary>The maximum length in Unicode scalar values. A name of this length always fits in a lock name.</summary>
     public const int MaxLength = 200;
 
-    private UserName(string typed, string normalized) => (Typed, Normalized) = (typed, normalized);
+    private UserName(string typed, string normalized)
+    {
+        Typed = typed;
+        Normalized = normalized;
+    }
 
     /// <summary>Gets the name as it was entered, without leading and trailing white space.</summary>
     public string Typed { get; }

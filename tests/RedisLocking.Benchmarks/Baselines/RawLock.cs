@@ -42,7 +42,10 @@ internal sealed class RawLock
     {
         var server = redis.Connection.GetServer(redis.Connection.GetEndPoints()[0]);
         return new RawLock(
-            redis.Database, await server.ScriptLoadAsync(TakeWithToken), await server.ScriptLoadAsync(CompareAndDelete), await server.ScriptLoadAsync(CompareAndExpire));
+            redis.Database,
+            await server.ScriptLoadAsync(TakeWithToken),
+            await server.ScriptLoadAsync(CompareAndDelete),
+            await server.ScriptLoadAsync(CompareAndExpire));
     }
 
     public RedisValue NextId() => _firstId + Interlocked.Increment(ref _sequence);

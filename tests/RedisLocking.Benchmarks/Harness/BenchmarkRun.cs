@@ -69,7 +69,8 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     /// <summary>Returns the total JIT compilation time of this process and its running workers.</summary>
     public async Task<TimeSpan> ReadCompilationTimeAsync()
     {
-        var replies = await Task.WhenAll(_pools.Where(pool => !pool.IsDisposed).Select(pool => pool.AskAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
+        var replies = await Task.WhenAll(
+            _pools.Where(pool => !pool.IsDisposed).Select(pool => pool.AskAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
         return JitInfo.GetCompilationTime() + TimeSpan.FromSeconds(replies.SelectMany(pool => pool).Sum(reply => reply.Value));
     }
 

@@ -13,11 +13,19 @@ internal sealed class EtcdClient(Uri address) : IDisposable
     private const byte FirstField = 0x0A, SecondField = 0x12;
     private const int FrameHeader = 5;
 
-    private readonly HttpClient _http = new() { BaseAddress = address, DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact, Timeout = Timeout.InfiniteTimeSpan };
+    private readonly HttpClient _http = new()
+    {
+        BaseAddress = address,
+        DefaultRequestVersion = HttpVersion.Version20,
+        DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        Timeout = Timeout.InfiniteTimeSpan,
+    };
 
     public async Task PutAsync(string key, string value, CancellationToken stop)
     {
-        using var request = Call("/etcdserverpb.KV/Put", new ByteArrayContent(Frame([.. Field(FirstField, Encoding.UTF8.GetBytes(key)), .. Field(SecondField, Encoding.UTF8.GetBytes(value))])));
+        using var request = Call(
+            "/etcdserverpb.KV/Put",
+            new ByteArrayContent(Frame([.. Field(FirstField, Encoding.UTF8.GetBytes(key)), .. Field(SecondField, Encoding.UTF8.GetBytes(value))])));
         using var response = await _http.SendAsync(request, stop);
         response.EnsureSuccessStatusCode();
         await response.Content.CopyToAsync(Stream.Null, stop);
@@ -45,7 +53,13 @@ internal sealed class EtcdClient(Uri address) : IDisposable
     private static HttpRequestMessage Call(string method, HttpContent content)
     {
         content.Headers.ContentType = new("application/grpc");
-        return new HttpRequestMessage(HttpMethod.Post, method) { Content = content, Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact, Headers = { TE = { new("trailers") } } };
+        return new HttpRequestMessage(HttpMethod.Post, method)
+        {
+            Content = content,
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Headers = { TE = { new("trailers") } },
+        };
     }
 
     // All contents are shorter than 128 bytes, so the length fits in one byte.

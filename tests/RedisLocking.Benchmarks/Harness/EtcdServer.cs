@@ -25,7 +25,8 @@ internal sealed class EtcdServer : IAsyncDisposable
     public static async Task<EtcdServer?> TryStartAsync(CancellationToken stop)
     {
         var directory = Directory.Exists(Memory) ? Path.Combine(Memory, Path.GetRandomFileName()) : Directory.CreateTempSubdirectory("etcd-").FullName;
-        var (client, peer) = (Loopback(LoopbackPort.Pick()), Loopback(LoopbackPort.Pick()));
+        var client = Loopback(LoopbackPort.Pick());
+        var peer = Loopback(LoopbackPort.Pick());
         string[] arguments =
         [
             "--data-dir", directory, "--listen-client-urls", client, "--advertise-client-urls", client,

@@ -52,7 +52,8 @@ internal sealed class Network : IDisposable
     {
         while (true)
         {
-            var (client, server) = (_listener.Accept(), NewSocket());
+            var client = _listener.Accept();
+            var server = NewSocket();
             _sockets.Add(client);
             _sockets.Add(server);
             client.NoDelay = true;

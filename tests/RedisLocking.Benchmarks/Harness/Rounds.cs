@@ -57,7 +57,8 @@ internal static class Rounds
 
     private static async Task<bool> IsWarmAfterTurnsAsync<T>(BenchmarkRun run, Func<Task<T>> candidate)
     {
-        var (compiled, began) = (await run.ReadCompilationTimeAsync(), Stopwatch.GetTimestamp());
+        var compiled = await run.ReadCompilationTimeAsync();
+        var began = Stopwatch.GetTimestamp();
         do
         {
             await TakeTurnAsync(candidate, run.Stop);

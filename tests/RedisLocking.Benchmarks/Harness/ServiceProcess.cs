@@ -21,8 +21,15 @@ internal sealed class ServiceProcess : IAsyncDisposable
     {
         string[] arguments =
         [
-            Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll"), "--urls", "http://127.0.0.1:0", "--Service:AllowAnonymous=true", "--Service:RequestsPerSecond=1000000",
-            $"--Redis:ConnectionString={redis}", $"--Redis:KeyPrefix={keyPrefix}", "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
+            Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll"),
+            "--urls",
+            "http://127.0.0.1:0",
+            "--Service:AllowAnonymous=true",
+            "--Service:RequestsPerSecond=1000000",
+            $"--Redis:ConnectionString={redis}",
+            $"--Redis:KeyPrefix={keyPrefix}",
+            "--Logging:LogLevel:Default=Warning",
+            "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
         ];
         var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
         while (await process.StandardOutput.ReadLineAsync() is { } line)

@@ -21,7 +21,8 @@ internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingPa
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken)
     {
-        var (key, id) = (KeyOf(name), raw.NextId());
+        var key = KeyOf(name);
+        var id = raw.NextId();
         while (!await raw.TakeAsync(key, id))
             await Task.Delay(Pause, cancellationToken);
         return new Hold(raw, key, id);
@@ -34,7 +35,8 @@ internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingPa
         var tries = 0L;
         for (; clock.IsRunning; tries++)
         {
-            var (key, id) = (keys[tries % keys.Length], raw.NextId());
+            var key = keys[tries % keys.Length];
+            var id = raw.NextId();
             var isTaken = await raw.TakeAsync(key, id);
             Expectation.Check(isTaken, areFree, Title);
             if (isTaken)

@@ -22,7 +22,8 @@ internal sealed class RawTokenParticipant(RawLock raw, string keyPrefix) : IPart
         var tries = 0L;
         for (; clock.IsRunning; tries++)
         {
-            var (key, id) = (keys[tries % keys.Length], raw.NextId());
+            var key = keys[tries % keys.Length];
+            var id = raw.NextId();
             var isTaken = await raw.TakeWithTokenAsync(key, _lastToken, id) > 0;
             Expectation.Check(isTaken, areFree, Name);
             if (isTaken)

@@ -21,7 +21,11 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         new("semaphore", $"waiters take one of {ParticipantSet.Permits} permits in turn", [LockKind.Permit], ParticipantSet.WithPermits);
 
     public static ContentionScenario ReadWrite { get; } =
-        new("rw", "waiters read one lock, and write one time in four", [LockKind.Read, LockKind.Read, LockKind.Read, LockKind.Write], ParticipantSet.WithPermits);
+        new(
+            "rw",
+            "waiters read one lock, and write one time in four",
+            [LockKind.Read, LockKind.Read, LockKind.Read, LockKind.Write],
+            ParticipantSet.WithPermits);
 
     public string Name => name;
 

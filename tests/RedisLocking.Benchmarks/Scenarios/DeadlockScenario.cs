@@ -24,7 +24,8 @@ internal sealed class DeadlockScenario : IScenario
         var early = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100) };
         (string, DeadlockOptions)[] compared =
             [("QuickVictim = true", new() { QuickVictim = true }), ("SearchAfter = 100 ms", early), ("Detect = false", new() { Detect = false })];
-        var (length, limit) = (run.Turn(seconds: 60, quickSeconds: 3), run.Turn(seconds: 30, quickSeconds: 3));
+        var length = run.Turn(seconds: 60, quickSeconds: 3);
+        var limit = run.Turn(seconds: 30, quickSeconds: 3);
         await using var workers = await run.StartWorkersAsync(Processes);
         await TakeTurnAsync(workers, early, WarmUp, WarmUp);
 

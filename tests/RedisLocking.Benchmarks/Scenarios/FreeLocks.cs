@@ -22,7 +22,9 @@ internal static class FreeLocks
         foreach (var (participant, turns) in participants.Zip(results))
         {
             measurement.Add(
-                participant.Name, turns.Chunk(TurnsInRound).Select(round => round.Average(one => one.PerSecond)), ("bytes", turns.Median(one => one.BytesEach)));
+                participant.Name,
+                turns.Chunk(TurnsInRound).Select(round => round.Average(one => one.PerSecond)),
+                ("bytes", turns.Median(one => one.BytesEach)));
         }
 
         return measurement;

@@ -60,8 +60,10 @@ internal sealed class HandoffScenario : IScenario
 
         public async Task<Round> RunAsync(TimeSpan length)
         {
-            var (handoffs, roundTrips) = (new List<double>(), new List<double>());
-            var (holder, waiter) = (workers[0], workers[1]);
+            var handoffs = new List<double>();
+            var roundTrips = new List<double>();
+            var holder = workers[0];
+            var waiter = workers[1];
             await holder.AskAsync<AcquiredReply>(_acquire);
             for (var clock = new TurnClock(length); clock.IsRunning || handoffs.Count == 0;)
             {

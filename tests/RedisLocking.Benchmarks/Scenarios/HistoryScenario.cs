@@ -83,6 +83,7 @@ internal sealed class HistoryScenario : IScenario
     private static async Task<TimeSpan> ProcessorTimeAsync(RedisClient redis)
     {
         var info = await redis.ReadInfoAsync("cpu");
-        return TimeSpan.FromSeconds(info.Where(one => one.Key is "used_cpu_user" or "used_cpu_sys").Sum(one => double.Parse(one.Value, CultureInfo.InvariantCulture)));
+        return TimeSpan.FromSeconds(
+            info.Where(one => one.Key is "used_cpu_user" or "used_cpu_sys").Sum(one => double.Parse(one.Value, CultureInfo.InvariantCulture)));
     }
 }

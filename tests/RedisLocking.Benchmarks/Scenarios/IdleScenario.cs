@@ -61,7 +61,9 @@ internal sealed class IdleScenario : IScenario
         var sites = cases.SelectMany(one => new[] { one.WithWaiters, one.Without });
         var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.TakeFreeLocksAsync(turn)))]);
         var times = turns.Select(rates => rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average()));
-        return cases.Zip(times.Chunk(2), (one, both) => new Measurement(Name, one.Title, "µs of a free lock").Add("beside them", both[0]).Add("without them", both[1]));
+        return cases.Zip(
+            times.Chunk(2),
+            (one, both) => new Measurement(Name, one.Title, "µs of a free lock").Add("beside them", both[0]).Add("without them", both[1]));
     }
 
     private sealed class Case(BenchmarkRun run, string title, Awaited awaited, int holders, int waiters) : IAsyncDisposable

@@ -26,13 +26,15 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
         _redis = await RedisClient.OpenAsync(_server.Endpoint);
         _locks = _redis.Provide(run.KeyPrefix);
         _workers = await run.StartWorkersAsync(1, _server.Endpoint);
-        _held = await Task.WhenAll(Enumerable.Range(0, holders).Select(index => IdleWork.AcquireAsync(_locks, awaited, IdleWork.NameOf(awaited, index), run.Stop)));
+        _held = await Task.WhenAll(
+            Enumerable.Range(0, holders).Select(index => IdleWork.AcquireAsync(_locks, awaited, IdleWork.NameOf(awaited, index), run.Stop)));
         await Worker.AskAsync<DoneReply>(new BeginWaitingRequest(awaited, waiters));
     }
 
     public async Task<IdleCost> CountAsync(TimeSpan window)
     {
-        var (before, began) = (await ServerCommands.ReadAsync(_redis!), Stopwatch.GetTimestamp());
+        var before = await ServerCommands.ReadAsync(_redis!);
+        var began = Stopwatch.GetTimestamp();
         await Task.Delay(window, run.Stop);
         var commands = (await ServerCommands.ReadAsync(_redis!)).Since(before);
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;

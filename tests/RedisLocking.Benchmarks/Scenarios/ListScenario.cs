@@ -34,7 +34,8 @@ internal sealed class ListScenario : IScenario
         await ForAllAsync(redis, run, count, Hold);
         var slowBefore = await SlowAsync(redis);
 
-        var (ours, raw) = (new LatencyHistogram(), new LatencyHistogram());
+        var ours = new LatencyHistogram();
+        var raw = new LatencyHistogram();
         string? cursor = null;
         var scanned = "0";
         for (var page = 0; page < 1000; page++)

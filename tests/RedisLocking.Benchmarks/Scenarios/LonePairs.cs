@@ -50,7 +50,8 @@ internal sealed class LonePairs(BenchmarkRun run, RedisLockProvider locks, RawLo
         {
             for (var part = 0; part < rawPairs; part++)
             {
-                var (key, id) = (keys[(int)(((pairs * rawPairs) + part) % NamesEach)], raw.NextId());
+                var key = keys[(int)(((pairs * rawPairs) + part) % NamesEach)];
+                var id = raw.NextId();
                 if (!await raw.TakeAsync(key, id))
                     throw new InvalidOperationException($"The benchmark key {key} is already locked.");
                 await raw.ReleaseAsync(key, id);

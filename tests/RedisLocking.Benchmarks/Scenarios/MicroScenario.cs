@@ -34,7 +34,8 @@ internal sealed class MicroScenario : IScenario
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
-        (RefusalBenchmarks.Endpoint, RefusalBenchmarks.KeyPrefix) = (run.Endpoint, run.KeyPrefix);
+        RefusalBenchmarks.Endpoint = run.Endpoint;
+        RefusalBenchmarks.KeyPrefix = run.KeyPrefix;
         var artifacts = Directory.CreateTempSubdirectory("redis-locking-");
         try
         {

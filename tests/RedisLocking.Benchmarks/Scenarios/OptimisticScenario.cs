@@ -30,7 +30,8 @@ internal sealed class OptimisticScenario : IScenario
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var store = new RedisVersionedStore(redis.Connection, new RedisStoreOptions { KeyPrefix = run.KeyPrefix + "-store", OperationDeadline = TimeSpan.FromSeconds(10) });
+        await using var store = new RedisVersionedStore(
+            redis.Connection, new RedisStoreOptions { KeyPrefix = run.KeyPrefix + "-store", OperationDeadline = TimeSpan.FromSeconds(10) });
         var raw = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WatchedCounter.ConnectAsync(run.Endpoint, $"{run.KeyPrefix}:raw:{worker}")));
         var sequence = store.Sequence("bench");
         var turn = run.Turn(seconds: 0.5, quickSeconds: 0.1);
@@ -43,19 +44,30 @@ internal sealed class OptimisticScenario : IScenario
 
         var shared = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => AddAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")), run.Stop),
-            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => AddByConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")), run.Stop));
+            () => Load.RunAsync(
+                Workers,
+                turn,
+                (_, clock) => RepeatAsync(clock, () => AddByConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")),
+                run.Stop));
         yield return Compare(
-            $"{SharedKeys} entries", "additions/s", "transactions of the store", "client's transactions with conditions", shared, ("share of late attempts", (double)lateAttempts / attempts));
+            $"{SharedKeys} entries",
+            "additions/s",
+            "transactions of the store",
+            "client's transactions with conditions",
+            shared,
+            ("share of late attempts", (double)lateAttempts / attempts));
 
         var blocks = sequence.InBlocksOf(BlockSize);
         var numbers = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await blocks.NextAsync()), run.Stop),
-            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
+            () => Load.RunAsync(
+                Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
         yield return Compare("one sequence", "numbers/s", $"in blocks of {BlockSize:N0}", "INCR", numbers);
 
         var single = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await sequence.NextAsync()), run.Stop),
-            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
+            () => Load.RunAsync(
+                Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
         yield return Compare("one sequence", "numbers/s", "one by one", "INCR", single);
 
         foreach (var connection in raw)
@@ -77,7 +89,13 @@ internal sealed class OptimisticScenario : IScenario
         }
     }
 
-    private Measurement Compare(string title, string unit, string ours, string baseline, IReadOnlyList<LoadResult>[] rounds, params (string Name, double Value)[] ofBaseline) =>
+    private Measurement Compare(
+        string title,
+        string unit,
+        string ours,
+        string baseline,
+        IReadOnlyList<LoadResult>[] rounds,
+        params (string Name, double Value)[] ofBaseline) =>
         new Measurement(Name, $"{Workers} workers, {title}", unit).Add(ours, rounds[0]).Add(baseline, rounds[1], ofBaseline);
 
     private static Task AddAsync(RedisVersionedStore store, string key) =>

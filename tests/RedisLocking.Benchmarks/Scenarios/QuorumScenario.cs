@@ -48,7 +48,8 @@ internal sealed class QuorumScenario : IScenario
         [("p50 µs", turns.Median(turn => turn.Waits.Microseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.Microseconds(0.99)))];
 
     // Measures the latency of one acquire and release pair at the specified concurrency.
-    private async Task<Measurement> CompareAsync(BenchmarkRun run, int workers, (string Title, ILockProvider Locks) first, (string Title, ILockProvider Locks) second)
+    private async Task<Measurement> CompareAsync(
+        BenchmarkRun run, int workers, (string Title, ILockProvider Locks) first, (string Title, ILockProvider Locks) second)
     {
         var rounds = await run.AlternateAsync(() => TurnAsync(run, workers, first.Locks), () => TurnAsync(run, workers, second.Locks));
         return new Measurement(Name, workers == 1 ? "1 worker" : $"{workers} workers", "µs for each pair")

@@ -38,7 +38,8 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
         var first = Random.Shared.Next(request.Locks);
         var second = (first + Random.Shared.Next(1, request.Locks)) % request.Locks;
         int? held = null;
-        var (wanted, asked) = (first, Stopwatch.GetTimestamp());
+        var wanted = first;
+        var asked = Stopwatch.GetTimestamp();
         ILockLease? firstLease = null;
         try
         {
@@ -47,7 +48,9 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
             if (!IsRunning)
                 return;
 
-            (held, wanted, asked) = (first, second, Stopwatch.GetTimestamp());
+            held = first;
+            wanted = second;
+            asked = Stopwatch.GetTimestamp();
             await using var secondLease = await locks.Mutex($"deadlock:{second}").AcquireAsync(request.Wait, ended);
             Record(WaitOutcome.Granted);
             await Task.Delay(Work, ended);

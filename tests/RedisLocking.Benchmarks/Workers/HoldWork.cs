@@ -34,7 +34,8 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
         for (var window = 0; window < request.Windows; window++)
             shares.Add(await ReadCpuShareAsync(request.Window, ended));
         var commands = (await ServerCommands.ReadAsync(redis)).Since(commandsBefore);
-        var (timers, timersCreated) = (time.MostAlive, time.Created - timersBefore);
+        var timers = time.MostAlive;
+        var timersCreated = time.Created - timersBefore;
 
         var lost = new ConcurrentBag<int>();
         await ForEachAsync(
@@ -67,7 +68,8 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
 
     private static async Task<double> ReadCpuShareAsync(TimeSpan window, CancellationToken ended)
     {
-        var (cpu, began) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
+        var cpu = Environment.CpuUsage.TotalTime;
+        var began = Stopwatch.GetTimestamp();
         await Task.Delay(window, ended);
         return (Environment.CpuUsage.TotalTime - cpu) / Stopwatch.GetElapsedTime(began);
     }

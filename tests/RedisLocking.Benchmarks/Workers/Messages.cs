@@ -122,7 +122,8 @@ internal enum Holding
 /// <param name="ScriptCalls">The number of script calls during the measurement, which are the renewals.</param>
 /// <param name="Commands">The number of commands, including those in scripts.</param>
 /// <param name="Lost">The number of leases that were lost.</param>
-internal sealed record HoldReply(IReadOnlyList<double> CpuShares, double BytesPerLease, long Timers, long TimersCreated, long ScriptCalls, long Commands, int Lost)
+internal sealed record HoldReply(
+    IReadOnlyList<double> CpuShares, double BytesPerLease, long Timers, long TimersCreated, long ScriptCalls, long Commands, int Lost)
     : WorkerReply;
 
 /// <summary>Starts waiters, and replies while they're still waiting.</summary>

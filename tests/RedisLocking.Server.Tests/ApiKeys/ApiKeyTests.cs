@@ -23,7 +23,15 @@ public sealed class ApiKeyTests
 
         foreach (var client in new[] { service.Http, wrong })
         {
-            foreach (var answer in new[] { await client.PostAsync("/v1/locks/a"), await client.GetAsync("/v1/locks"), await client.DeleteAsync("/v1/locks/a"), await client.GetAsync("/v1/events"), await client.GetAsync("/v1/service"), await client.PutAsync("/v1/leases/a") })
+            foreach (var answer in new[]
+            {
+                await client.PostAsync("/v1/locks/a"),
+                await client.GetAsync("/v1/locks"),
+                await client.DeleteAsync("/v1/locks/a"),
+                await client.GetAsync("/v1/events"),
+                await client.GetAsync("/v1/service"),
+                await client.PutAsync("/v1/leases/a"),
+            })
             {
                 answer.Status.ShouldBe(HttpStatusCode.Unauthorized);
                 answer.Problem.ShouldBe("unauthorized");
@@ -77,7 +85,10 @@ public sealed class ApiKeyTests
         (await orders.PostAsync("/v1/locks/order:2")).Status.ShouldBe(HttpStatusCode.Created);
         foreach (var answer in new[]
                  {
-                     await orders.PostAsync("/v1/locks/invoice:2"), await orders.GetAsync("/v1/locks/invoice:1"), await orders.GetAsync("/v1/history/invoice:1"), await orders.DeleteAsync("/v1/locks/invoice:1"),
+                     await orders.PostAsync("/v1/locks/invoice:2"),
+                     await orders.GetAsync("/v1/locks/invoice:1"),
+                     await orders.GetAsync("/v1/history/invoice:1"),
+                     await orders.DeleteAsync("/v1/locks/invoice:1"),
                      await orders.GetAsync(other.Lease), await orders.PutAsync(other.Lease), await orders.DeleteAsync(other.Lease),
                  })
             answer.Status.ShouldBe(HttpStatusCode.Forbidden);
@@ -110,7 +121,8 @@ public sealed class ApiKeyTests
     [InlineData("Service:DrainDelay=1.00:00:00", "Service:DrainDelay must be")]
     public async Task A_setting_that_is_wrong_stops_the_start(string setting, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Production", [.. Settings("locker", Locker, "lock"), setting]));
+        var refused = await Should.ThrowAsync<OptionsValidationException>(
+            () => TestService.StartAsync("Production", [.. Settings("locker", Locker, "lock"), setting]));
         refused.Message.ShouldContain(expected);
     }
 
@@ -147,7 +159,11 @@ public sealed class ApiKeyTests
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Settings("locker", Locker, "lock"), .. Settings("reader", Reader, "read", 1), .. Settings("admin", Admin, "admin", 2), .. Settings("orders", Orders, "admin", 3), "Service:ApiKeys:3:Prefixes:0=order:",
+        .. Settings("locker", Locker, "lock"),
+        .. Settings("reader", Reader, "read", 1),
+        .. Settings("admin", Admin, "admin", 2),
+        .. Settings("orders", Orders, "admin", 3),
+        "Service:ApiKeys:3:Prefixes:0=order:",
     ]);
 
     private static string[] Settings(string name, NewApiKey key, string scope, int index = 0) =>

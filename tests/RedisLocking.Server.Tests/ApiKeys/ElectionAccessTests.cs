@@ -44,7 +44,8 @@ public sealed class ElectionAccessTests
         (await orders.PostAsync("/v1/elections/order:leader", new { value = "a" })).Status.ShouldBe(HttpStatusCode.Created);
         foreach (var answer in new[]
                  {
-                     await orders.PostAsync("/v1/elections/invoice:leader", new { value = "a" }), await orders.PutAsync(others.Lease + "/value", new { value = "b" }),
+                     await orders.PostAsync("/v1/elections/invoice:leader", new { value = "a" }),
+                     await orders.PutAsync(others.Lease + "/value", new { value = "b" }),
                      await orders.GetAsync("/v1/elections/billing"), await orders.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream")),
                  })
             (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"));

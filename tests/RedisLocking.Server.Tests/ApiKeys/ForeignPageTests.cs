@@ -28,10 +28,12 @@ public sealed class ForeignPageTests
     {
         var key = NewApiKey.Create();
         await using var open = await TestService.StartAsync();
-        await using var closed = await TestService.StartAsync("Service:ApiKeys:0:Name=page", $"Service:ApiKeys:0:Hash={key.Hash}", "Service:ApiKeys:0:Scopes:0=lock");
+        await using var closed = await TestService.StartAsync(
+            "Service:ApiKeys:0:Name=page", $"Service:ApiKeys:0:Hash={key.Hash}", "Service:ApiKeys:0:Scopes:0=lock");
         using var page = closed.Http.With(key.Key);
 
-        (await open.Http.PostAsync("/v1/locks/a", body: null, ("Origin", open.Address.GetLeftPart(UriPartial.Authority)))).Status.ShouldBe(HttpStatusCode.Created);
+        (await open.Http.PostAsync("/v1/locks/a", body: null, ("Origin", open.Address.GetLeftPart(UriPartial.Authority)))).Status
+            .ShouldBe(HttpStatusCode.Created);
         (await page.PostAsync("/v1/locks/a", body: null, ("Origin", "https://elsewhere.example"))).Status.ShouldBe(HttpStatusCode.Created);
     }
 }

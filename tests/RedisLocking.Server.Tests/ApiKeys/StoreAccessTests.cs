@@ -9,7 +9,10 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 public sealed class StoreAccessTests
 {
     private static readonly (string, string) IsNew = ("If-None-Match", "*");
-    private static readonly (string Scope, NewApiKey Key)[] Keys = [.. new[] { "lock", "read", "store-read", "store", "admin" }.Select(scope => (scope, NewApiKey.Create()))];
+    private static readonly (string Scope, NewApiKey Key)[] Keys =
+    [
+        .. new[] { "lock", "read", "store-read", "store", "admin" }.Select(scope => (scope, NewApiKey.Create())),
+    ];
     private static readonly NewApiKey Orders = NewApiKey.Create();
 
     [Theory]
@@ -34,7 +37,11 @@ public sealed class StoreAccessTests
                      await client.PutAsync("/v1/sequences/a", new { next = 5 }), await client.PatchAsync("/v1/sequences/a", new { add = 1 }),
                  })
             answer.Status.ShouldBe(changes);
-        foreach (var (answer, done) in new[] { (await client.PutAsync("/v1/kv/b", 1, IsNew), HttpStatusCode.Created), (await client.DeleteAsync("/v1/kv/a", ("If-Match", "*")), HttpStatusCode.NoContent) })
+        foreach (var (answer, done) in new[]
+        {
+            (await client.PutAsync("/v1/kv/b", 1, IsNew), HttpStatusCode.Created),
+            (await client.DeleteAsync("/v1/kv/a", ("If-Match", "*")), HttpStatusCode.NoContent),
+        })
             answer.Status.ShouldBe(changes == HttpStatusCode.OK ? done : changes);
     }
 
@@ -58,7 +65,9 @@ public sealed class StoreAccessTests
         {
             foreach (var answer in new[]
                      {
-                         await orders.GetAsync($"/v1/kv/{key}"), await orders.PutAsync($"/v1/kv/{key}", 1, IsNew), await orders.DeleteAsync($"/v1/kv/{key}", ("If-Match", "*")),
+                         await orders.GetAsync($"/v1/kv/{key}"),
+                         await orders.PutAsync($"/v1/kv/{key}", 1, IsNew),
+                         await orders.DeleteAsync($"/v1/kv/{key}", ("If-Match", "*")),
                          await ExecuteAsync(orders, new { op = "put", key, value = 1 }),
                          await ExecuteAsync(orders, new { op = "transaction", transaction = new { @else = new[] { new { op = "delete", key } } } }),
                          await orders.PostAsync("/v1/kv", new { compare = new[] { new { target = "version", key, @operator = "equal", operand = 0 } } }),
@@ -68,8 +77,11 @@ public sealed class StoreAccessTests
 
         foreach (var answer in new[]
                  {
-                     await ExecuteAsync(orders, new { op = "group", key = "invoice:1" }), await orders.GetAsync("/v1/sequences/invoice"), await orders.PostAsync("/v1/sequences/invoice"),
-                     await orders.PostAsync("/v1/kv", new { compare = new[] { new { target = "group", key = "invoice:1", @operator = "equal", operand = 0 } } }),
+                     await ExecuteAsync(orders, new { op = "group", key = "invoice:1" }),
+                     await orders.GetAsync("/v1/sequences/invoice"),
+                     await orders.PostAsync("/v1/sequences/invoice"),
+                     await orders.PostAsync(
+                         "/v1/kv", new { compare = new[] { new { target = "group", key = "invoice:1", @operator = "equal", operand = 0 } } }),
                  })
             answer.Status.ShouldBe(HttpStatusCode.Forbidden);
     }
@@ -95,7 +107,9 @@ public sealed class StoreAccessTests
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Keys.SelectMany((one, index) => Settings(one.Scope, one.Key, one.Scope, index)), .. Settings("orders", Orders, "store", Keys.Length), $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
+        .. Keys.SelectMany((one, index) => Settings(one.Scope, one.Key, one.Scope, index)),
+        .. Settings("orders", Orders, "store", Keys.Length),
+        $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
     ]);
 
     private static string[] Settings(string name, NewApiKey key, string scope, int index) =>

@@ -129,12 +129,20 @@ public sealed class FollowingTests(RedisServerFixture redis)
     [Tier.System]
     public async Task In_a_Cluster_without_a_partition_the_answer_says_what_is_missing()
     {
-        await using var cluster = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"] });
+        await using var cluster = await RedisServer.StartAsync(
+            new RedisServerOptions { ExtraArguments = ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"] });
         await cluster.CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(0, RedisCluster.Slots).Select(slot => slot.ToString(CultureInfo.InvariantCulture))]);
-        await Eventually.BecomesTrueAsync(async () => (await cluster.CliAsync("CLUSTER", "INFO")).Text!.Contains("cluster_state:ok", StringComparison.Ordinal), "the Cluster is ready");
+        await Eventually.BecomesTrueAsync(
+            async () => (await cluster.CliAsync("CLUSTER", "INFO")).Text!.Contains("cluster_state:ok", StringComparison.Ordinal),
+            "the Cluster is ready");
         await using var service = await TestService.StartAsync(cluster);
 
-        foreach (var answer in new[] { await service.Http.DeleteAsync("/v1/changes?before=end"), await service.Http.DeleteAsync("/v1/changes?before=1"), await service.Http.PutAsync("/v1/changes") })
+        foreach (var answer in new[]
+        {
+            await service.Http.DeleteAsync("/v1/changes?before=end"),
+            await service.Http.DeleteAsync("/v1/changes?before=1"),
+            await service.Http.PutAsync("/v1/changes"),
+        })
         {
             answer.Status.ShouldBe(HttpStatusCode.BadRequest);
             answer["detail"].ShouldContain("Partition");
@@ -149,7 +157,8 @@ public sealed class FollowingTests(RedisServerFixture redis)
         var lease = await service.Http.PostAsync("/v1/locks/node", new { ttl = "1min" });
         var began = Revision(await service.Http.PutAsync("/v1/kv/node", 1, IsNew, ("RedisLocking-Lease", lease["lease"])));
         (await service.Http.PutAsync("/v1/kv/code?ttl=20ms", 1, IsNew)).Status.ShouldBe(HttpStatusCode.Created);
-        (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "both", value = 1, lease = lease["lease"] } } })).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "both", value = 1, lease = lease["lease"] } } })).Status
+            .ShouldBe(HttpStatusCode.OK);
         await using var events = await service.Http.FollowAsync($"?key=code&after={began}");
         (await NextAsync(events)).ShouldBe("put 1");
         (await NextAsync(events)).ShouldBe("delete");
@@ -170,8 +179,14 @@ public sealed class FollowingTests(RedisServerFixture redis)
 
         foreach (var (query, why) in new[]
                  {
-                     ("/v1/changes", "after is missing"), ("/v1/changes?after=x", "after must be"), ("/v1/changes?after=1-x", "after must be"), ("/v1/changes?after=1&key=a&group=b", "only one of"),
-                     ("/v1/kv?size=0", "size must be"), ("/v1/kv?group={a}", "braces"), ("/v1/kv?prefix=a&after=b", "does not belong"), ("/v1/kv/a?revision=-1", "revision must be"),
+                     ("/v1/changes", "after is missing"),
+                     ("/v1/changes?after=x", "after must be"),
+                     ("/v1/changes?after=1-x", "after must be"),
+                     ("/v1/changes?after=1&key=a&group=b", "only one of"),
+                     ("/v1/kv?size=0", "size must be"),
+                     ("/v1/kv?group={a}", "braces"),
+                     ("/v1/kv?prefix=a&after=b", "does not belong"),
+                     ("/v1/kv/a?revision=-1", "revision must be"),
                  })
         {
             var refused = await service.Http.GetAsync(query);
@@ -227,5 +242,6 @@ public sealed class FollowingTests(RedisServerFixture redis)
 
     private static long Revision(Answer created) => long.Parse(created.Headers["ETag"].Trim('"'), CultureInfo.InvariantCulture);
 
-    private static string KeysOf(Answer page) => string.Join(' ', page.Json.GetProperty("values").EnumerateArray().Select(value => value.GetProperty("key").GetString()));
+    private static string KeysOf(Answer page) =>
+        string.Join(' ', page.Json.GetProperty("values").EnumerateArray().Select(value => value.GetProperty("key").GetString()));
 }

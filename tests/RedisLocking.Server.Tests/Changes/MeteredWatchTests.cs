@@ -15,7 +15,8 @@ public sealed class MeteredWatchTests
     [Fact]
     public async Task A_listener_that_waits_long_for_memory_reads_its_page_again_and_counts_until_it_ends()
     {
-        var (store, time) = (new InMemoryVersionedStore(), new FakeTimeProvider());
+        var store = new InMemoryVersionedStore();
+        var time = new FakeTimeProvider();
         await store.History.EnableAsync(new HistoryLimits());
         var began = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
         await store.PutAsync("a", new string('a', 100_000));

@@ -68,7 +68,8 @@ public sealed class SharedWatchTests
     [Fact]
     public async Task A_stream_that_has_sent_a_lost_change_says_so_and_ends()
     {
-        const string backup = "for _, key in ipairs({ 'store:{a}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a' }) do ";
+        const string backup =
+            "for _, key in ipairs({ 'store:{a}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a' }) do ";
         await using var redis = await RedisServer.StartAsync();
         await using var service = await BeginAsync(await TestService.StartAsync(redis, "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"));
         await using var events = await service.Http.FollowAsync("?key=a");
@@ -91,7 +92,9 @@ public sealed class SharedWatchTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(redis.Port);
-        await using var service = await BeginAsync(await TestService.StartAsync("Development", [$"Redis:ConnectionString={network.Endpoint}", "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"]));
+        await using var service = await BeginAsync(
+            await TestService.StartAsync(
+                "Development", [$"Redis:ConnectionString={network.Endpoint}", "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"]));
         await service.Http.PutAsync("/v1/changes", new { maxVersions = 1 });
         var id = (await service.Http.GetAsync("/v1/kv"))["revision"];
         var value = new string('a', 100_000);
@@ -109,7 +112,8 @@ public sealed class SharedWatchTests
         (await service.Http.GetAsync($"/v1/changes?key=a&after={id}")).Problem.ShouldBe("compacted");
     }
 
-    private static async Task<TestService> StartAsync(RedisServer redis) => await BeginAsync(await TestService.StartAsync(redis, "Store:OperationDeadline=00:00:30"));
+    private static async Task<TestService> StartAsync(RedisServer redis) =>
+        await BeginAsync(await TestService.StartAsync(redis, "Store:OperationDeadline=00:00:30"));
 
     private static async Task<TestService> BeginAsync(TestService service)
     {
@@ -118,7 +122,9 @@ public sealed class SharedWatchTests
         return service;
     }
 
-    private static async Task WriteAsync(TestService service, object value) => (await service.Http.PutAsync("/v1/kv/a", value, Any)).Status.ShouldBe(HttpStatusCode.NoContent);
+    private static async Task WriteAsync(TestService service, object value) =>
+        (await service.Http.PutAsync("/v1/kv/a", value, Any)).Status.ShouldBe(HttpStatusCode.NoContent);
 
-    private static async Task<string?> NextAsync(EventStream events) => (await events.NextAsync()).ShouldNotBeNull().Data.GetProperty("entry").GetProperty("value").ToString();
+    private static async Task<string?> NextAsync(EventStream events) =>
+        (await events.NextAsync()).ShouldNotBeNull().Data.GetProperty("entry").GetProperty("value").ToString();
 }

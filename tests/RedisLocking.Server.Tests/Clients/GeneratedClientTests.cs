@@ -31,7 +31,8 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         await using var service = await TestService.StartAsync(redis.Server);
         using var folder = new WorkFolder();
         folder.Write("openapi.json", (await service.Http.GetAsync("/openapi/v1.json")).Text);
-        (await folder.RunAsync("node", [Path.Combine(await tools.ModulesAsync(), "openapi-typescript", "bin", "cli.js"), "openapi.json", "--output", "locks.d.ts"])).ShouldSucceed();
+        var generator = Path.Combine(await tools.ModulesAsync(), "openapi-typescript", "bin", "cli.js");
+        (await folder.RunAsync("node", [generator, "openapi.json", "--output", "locks.d.ts"])).ShouldSucceed();
 
         var run = await folder.RunAsync("node", [await tools.CompileTypeScriptAsync(folder, DocumentedClient.Of("Generated clients", "ts"))], service.Address);
 
@@ -44,7 +45,9 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         await using var service = await TestService.StartAsync(redis.Server);
         using var folder = new WorkFolder();
         folder.Write("openapi.json", (await service.Http.GetAsync("/openapi/v1.json")).Text);
-        var generation = await folder.RunAsync(await tools.KiotaAsync(), ["generate", "--language", "CSharp", "--openapi", "openapi.json", "--class-name", "LockClient", "--namespace-name", "Locks", "--output", "Locks"]);
+        var generation = await folder.RunAsync(
+            await tools.KiotaAsync(),
+            ["generate", "--language", "CSharp", "--openapi", "openapi.json", "--class-name", "LockClient", "--namespace-name", "Locks", "--output", "Locks"]);
         generation.ShouldSucceed();
         generation.Output.ShouldNotContain("Could not create", customMessage: "Kiota left something out.");
         folder.Write("Client.csproj", KiotaProject);

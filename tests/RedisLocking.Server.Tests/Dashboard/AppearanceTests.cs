@@ -76,5 +76,6 @@ public sealed class AppearanceTests(DashboardBrowser browser)
 
     private static BrowserNewContextOptions Phone() => new() { ViewportSize = new() { Width = 320, Height = 700 } };
 
-    private static Task<int> HiddenWidthAsync(DashboardPage page) => page.Page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth - html.clientWidth");
+    private static Task<int> HiddenWidthAsync(DashboardPage page) =>
+        page.Page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth - html.clientWidth");
 }

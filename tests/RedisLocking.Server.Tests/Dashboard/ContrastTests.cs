@@ -52,7 +52,8 @@ public sealed partial class ContrastTests
 
     private static double Contrast(string one, string other)
     {
-        var (low, high) = (Math.Min(Luminance(one), Luminance(other)), Math.Max(Luminance(one), Luminance(other)));
+        var low = Math.Min(Luminance(one), Luminance(other));
+        var high = Math.Max(Luminance(one), Luminance(other));
         return (high + 0.05) / (low + 0.05);
     }
 

@@ -70,7 +70,8 @@ internal sealed class DashboardPage
     // The browser logs 4xx and 5xx responses and network failures as console errors. They're expected for API calls, but not for the page's files.
     private void Hear(IConsoleMessage message)
     {
-        var isExpected = message.Location.Contains("/v1/", StringComparison.Ordinal) || message.Text.Contains("ERR_INTERNET_DISCONNECTED", StringComparison.Ordinal);
+        var isExpected = message.Location.Contains("/v1/", StringComparison.Ordinal)
+            || message.Text.Contains("ERR_INTERNET_DISCONNECTED", StringComparison.Ordinal);
         if (message.Type == "error" && !isExpected)
             _complaints.Enqueue($"{message.Text} ({message.Location})");
     }

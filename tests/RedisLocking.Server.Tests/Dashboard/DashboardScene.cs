@@ -36,7 +36,13 @@ internal sealed class DashboardScene : IAsyncDisposable
         await service.TakeAsync("catalog", owner: "search-1", ttl: "10m", mode: "read");
         await service.TakeAsync("catalog", owner: "search-2", ttl: "10m", mode: "read");
         await service.TakeAsync("deploy:production", owner: "ci-4711", ttl: "5h");
-        foreach (var (name, owner) in new[] { ("nightly-report", "reports-1"), ("order:42", "checkout"), ("order:1007", "checkout"), ("register:ann@example.org", "web") })
+        foreach (var (name, owner) in new[]
+        {
+            ("nightly-report", "reports-1"),
+            ("order:42", "checkout"),
+            ("order:1007", "checkout"),
+            ("register:ann@example.org", "web"),
+        })
             scene._leases.Add(await application.Mutex(name, new LeaseOptions { Owner = owner }).AcquireAsync(TimeSpan.Zero));
         foreach (var one in Enumerable.Repeat(service.Locks.Semaphore("smtp", 5), 3).Append(service.Locks.Mutex("order:42")))
             scene._waiting.Add(WaitAsync(one, scene._over.Token));

@@ -14,7 +14,12 @@ internal sealed class DashboardService : IAsyncDisposable
     public const string ReadKey = "the-key-of-those-who-look-on";
     public const string LockKey = "the-key-of-a-job";
 
-    private static readonly string[] Keys = [.. Key(0, "operators", AdminKey, "admin"), .. Key(1, "wallboard", ReadKey, "read"), .. Key(2, "job", LockKey, "lock")];
+    private static readonly string[] Keys =
+    [
+        .. Key(0, "operators", AdminKey, "admin"),
+        .. Key(1, "wallboard", ReadKey, "read"),
+        .. Key(2, "job", LockKey, "lock"),
+    ];
 
     private readonly TestService _service;
 
@@ -35,7 +40,8 @@ internal sealed class DashboardService : IAsyncDisposable
     public static async Task<DashboardService> StartOpenAsync() => new(await TestService.StartAsync("Service:MaxWait=10m"), key: null);
 
     /// <summary>Starts a service on Redis without API keys.</summary>
-    public static async Task<DashboardService> StartOpenAsync(RedisServer redis, params string[] settings) => new(await TestService.StartAsync(redis, settings), key: null);
+    public static async Task<DashboardService> StartOpenAsync(RedisServer redis, params string[] settings) =>
+        new(await TestService.StartAsync(redis, settings), key: null);
 
     /// <summary>Starts an in-memory service with the three API keys.</summary>
     public static async Task<DashboardService> StartWithKeysAsync() => new(await TestService.StartAsync("Production", Keys), AdminKey);

@@ -133,7 +133,12 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         await service.TakeAsync("order:0200", owner: "worker-3");
         await browser.VisitAsync(service, async page =>
         {
-            foreach (var (text, found, hidden) in new[] { ("0199", "Order:0199", "order:0200"), ("WORKER-3", "order:0200", "Order:0199"), ("order:01", "Order:0199", "order:0200") })
+            foreach (var (text, found, hidden) in new[]
+            {
+                ("0199", "Order:0199", "order:0200"),
+                ("WORKER-3", "order:0200", "Order:0199"),
+                ("order:01", "Order:0199", "order:0200"),
+            })
             {
                 await page.Search.FillAsync(text);
                 await Expect(page.Row(hidden)).ToHaveCountAsync(0);

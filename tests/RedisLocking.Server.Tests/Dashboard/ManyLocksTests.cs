@@ -10,7 +10,8 @@ namespace RedisLocking.Server.Tests.Dashboard;
 [Collection(nameof(Crowds))]
 public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTestBase
 {
-    private const string Hold = "for i = 1, 100000 do redis.call('SET', 'many:{order:' .. i .. '}', 'v1/web-1/12/worker-' .. i % 10 .. '/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end";
+    private const string Hold =
+        "for i = 1, 100000 do redis.call('SET', 'many:{order:' .. i .. '}', 'v1/web-1/12/worker-' .. i % 10 .. '/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end";
 
     // On a busy machine, reading this many locks takes longer than the default timeout of one minute.
     private const int UntilAllAreRead = 300_000;
@@ -34,7 +35,8 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
             var first = page.Locks.Locator("tbody tr").First;
             await Expect(first).ToContainTextAsync("payment:77", new() { Timeout = UntilAllAreRead });
             await Expect(first.Locator(".waiting")).ToHaveTextAsync("50", new() { Timeout = UntilAllAreRead });
-            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("100,001 locks, 50 waiters. The first 100 are shown.", new() { Timeout = UntilAllAreRead });
+            await Expect(page.Page.Locator(".summary"))
+                .ToContainTextAsync("100,001 locks, 50 waiters. The first 100 are shown.", new() { Timeout = UntilAllAreRead });
         });
         await _service.Http.DeleteAsync("/v1/locks/payment:77");
         await Task.WhenAll(waiting);

@@ -23,10 +23,16 @@ public sealed partial class ReferenceTests
     public async Task Every_route_is_in_the_table_with_its_scope()
     {
         await using var service = await TestService.StartAsync();
-        var routes = service.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>().SelectMany(Describe).Order(StringComparer.Ordinal).ToList();
+        var routes = service.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            .OfType<RouteEndpoint>()
+            .SelectMany(Describe)
+            .Order(StringComparer.Ordinal)
+            .ToList();
 
         routes.Count.ShouldBeGreaterThan(20);
-        Route().Matches(Calling).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Replace("`", "", StringComparison.Ordinal)}").Order(StringComparer.Ordinal).ShouldBe(routes);
+        Route().Matches(Calling).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Replace("`", "", StringComparison.Ordinal)}")
+            .Order(StringComparer.Ordinal)
+            .ShouldBe(routes);
     }
 
     [Fact]
@@ -40,7 +46,8 @@ public sealed partial class ReferenceTests
         {
             foreach (var setting in options.GetType().GetProperties())
             {
-                var row = Setting().Matches(Operating).Where(row => Regex.IsMatch(row.Groups["names"].Value, $"`Service:{setting.Name}[`:]")).ShouldHaveSingleItem($"Service:{setting.Name}");
+                var row = Setting().Matches(Operating).Where(row => Regex.IsMatch(row.Groups["names"].Value, $"`Service:{setting.Name}[`:]"))
+                    .ShouldHaveSingleItem($"Service:{setting.Name}");
                 row.Groups["default"].Value.ShouldBe(TextOf(setting.GetValue(options)), setting.Name);
             }
         }
@@ -50,7 +57,11 @@ public sealed partial class ReferenceTests
     public void Every_type_of_a_problem_is_in_the_page()
     {
         var errors = Calling.Split("\n## Errors\n")[1].Split("\n## ")[0];
-        var types = typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Where(field => field.IsLiteral).Select(field => (string)field.GetRawConstantValue()!).ToList();
+        var types = typeof(ProblemCodes)
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Where(field => field.IsLiteral)
+            .Select(field => (string)field.GetRawConstantValue()!)
+            .ToList();
 
         types.Count.ShouldBeGreaterThan(10);
         types.Where(type => !errors.Contains($"`{type}`", StringComparison.Ordinal)).ShouldBeEmpty();

@@ -43,7 +43,11 @@ public sealed class BadInputTests
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe(LongestValue);
         (await service.Http.PutAsync(elected.Lease + "/value", new { value = LongestValue[1..] })).Status.ShouldBe(HttpStatusCode.NoContent);
 
-        foreach (var answer in new[] { await service.Http.PutAsync(elected.Lease + "/value", new { value = LongestValue + "x" }), await service.Http.PostAsync("/v1/elections/other", new { value = LongestValue + "x" }) })
+        foreach (var answer in new[]
+        {
+            await service.Http.PutAsync(elected.Lease + "/value", new { value = LongestValue + "x" }),
+            await service.Http.PostAsync("/v1/elections/other", new { value = LongestValue + "x" }),
+        })
         {
             answer.Status.ShouldBe(HttpStatusCode.BadRequest);
             answer["detail"].ShouldBe("A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.");
@@ -87,7 +91,12 @@ public sealed class BadInputTests
         await service.Http.PostAsync("/v1/locks/report");
         await service.Http.PostAsync("/v1/elections/billing", new { value = "a" });
 
-        foreach (var answer in new[] { await service.Http.PostAsync("/v1/elections/report", new { value = "a" }), await service.Http.GetAsync("/v1/elections/report"), await service.Http.PostAsync("/v1/locks/billing") })
+        foreach (var answer in new[]
+        {
+            await service.Http.PostAsync("/v1/elections/report", new { value = "a" }),
+            await service.Http.GetAsync("/v1/elections/report"),
+            await service.Http.PostAsync("/v1/locks/billing"),
+        })
             (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "other-kind"));
     }
 

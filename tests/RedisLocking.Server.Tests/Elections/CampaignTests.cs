@@ -44,7 +44,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         foreach (var wait in new[] { "0s", "200ms" })
         {
             var refused = await service.Http.PostAsync("/v1/elections/billing", new { value = "second", wait });
-            (refused.Status, refused.Problem, refused["title"], refused.Headers["Retry-After"]).ShouldBe((HttpStatusCode.Conflict, "conflict", "Another candidate is the leader", "1"));
+            (refused.Status, refused.Problem, refused["title"], refused.Headers["Retry-After"])
+                .ShouldBe((HttpStatusCode.Conflict, "conflict", "Another candidate is the leader", "1"));
         }
 
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("first");
@@ -95,7 +96,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         var elected = await service.Http.PostAsync("/v1/elections/billing", new { value = "first", ttl = "2s" });
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/elections/billing")).Status == HttpStatusCode.NotFound, "there is no leader");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.GetAsync("/v1/elections/billing")).Status == HttpStatusCode.NotFound, "there is no leader");
 
         (await service.Http.PutAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
         (await service.Http.PostAsync("/v1/elections/billing", new { value = "second" })).Token.ShouldBeGreaterThan(elected.Token);
@@ -112,7 +114,11 @@ public sealed class CampaignTests(RedisServerFixture redis)
         var again = await service.Http.PostAsync("/v1/elections/billing", new { value = "server-1" }, key);
 
         (again.Status, again["lease"], again["value"], again.Token).ShouldBe((HttpStatusCode.Created, first["lease"], "server-1", first.Token));
-        foreach (var other in new[] { await service.Http.PostAsync("/v1/elections/billing", new { value = "server-2" }, key), await service.Http.PostAsync("/v1/locks/billing", body: null, key) })
+        foreach (var other in new[]
+        {
+            await service.Http.PostAsync("/v1/elections/billing", new { value = "server-2" }, key),
+            await service.Http.PostAsync("/v1/locks/billing", body: null, key),
+        })
             (other.Status, other.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "idempotency-mismatch"));
     }
 
@@ -163,7 +169,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         await service.Http.DeleteAsync("/v1/locks/billing");
 
         (await events.NextAsync(5)).ShouldBe(["granted billing", "refused billing", "released billing", "granted billing", "forced billing"]);
-        (await service.Http.GetAsync("/v1/history/billing")).Json.GetProperty("events").EnumerateArray().Last().GetProperty("form").GetString().ShouldBe("election");
+        (await service.Http.GetAsync("/v1/history/billing")).Json.GetProperty("events").EnumerateArray().Last().GetProperty("form").GetString()
+            .ShouldBe("election");
         (await service.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
 }

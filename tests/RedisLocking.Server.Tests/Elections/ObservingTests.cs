@@ -19,7 +19,8 @@ public sealed class ObservingTests(RedisServerFixture redis)
         await using var observed = await service.Http.ObserveAsync("billing");
 
         var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
-        (type, data.GetProperty("name").GetString(), data.GetProperty("value").GetString(), data.GetProperty("token").GetInt64()).ShouldBe(("leader", "billing", "first", first.Token));
+        (type, data.GetProperty("name").GetString(), data.GetProperty("value").GetString(), data.GetProperty("token").GetInt64())
+            .ShouldBe(("leader", "billing", "first", first.Token));
         data.GetProperty("since").GetDateTimeOffset().ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
 
         await service.Http.PutAsync(first.Lease + "/value", new { value = "a\r\n\ndata: b" });
@@ -90,7 +91,9 @@ public sealed class ObservingTests(RedisServerFixture redis)
         (await service.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
         await first.DisposeAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/elections/billing", new { value = "a", wait = "1s" })).Status == HttpStatusCode.Created, "the observer's place is free");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.PostAsync("/v1/elections/billing", new { value = "a", wait = "1s" })).Status == HttpStatusCode.Created,
+            "the observer's place is free");
     }
 
     [Theory]
@@ -104,7 +107,8 @@ public sealed class ObservingTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync("Service:MaxWaiting=1");
         await using var theOnlyPlace = await service.Http.ObserveAsync("other");
 
-        (await service.Http.GetAsync("/v1/elections/billing", ("Accept", accept))).Status.ShouldBe(isStream ? HttpStatusCode.TooManyRequests : HttpStatusCode.NotFound);
+        (await service.Http.GetAsync("/v1/elections/billing", ("Accept", accept))).Status
+            .ShouldBe(isStream ? HttpStatusCode.TooManyRequests : HttpStatusCode.NotFound);
     }
 
     private static async Task<string?> NextAsync(EventStream observed) =>
@@ -112,7 +116,9 @@ public sealed class ObservingTests(RedisServerFixture redis)
 
     private static async Task ToldAsync(EventStream observed, string value, long token)
     {
-        while ((await observed.NextAsync()).ShouldNotBeNull() is not ("leader", var data) || data.GetProperty("token").GetInt64() != token || data.GetProperty("value").GetString() != value)
+        while ((await observed.NextAsync()).ShouldNotBeNull() is not ("leader", var data)
+            || data.GetProperty("token").GetInt64() != token
+            || data.GetProperty("value").GetString() != value)
         {
             // Skip outdated states, including the same leader with the token that it had before it was detached.
         }

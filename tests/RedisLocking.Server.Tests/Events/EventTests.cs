@@ -32,7 +32,8 @@ public sealed class EventTests(RedisServerFixture redis)
         (await events.NextAsync(7)).ShouldBe(
             ["granted order:1", "refused order:1", "released order:1", "handed-off order:1", "forced order:1", "granted order:2", "expired order:2"]);
         var history = await service.Http.GetAsync("/v1/history/order:1");
-        history.Json.GetProperty("events").EnumerateArray().Select(one => one.GetProperty("type").GetString()).ShouldBe(["forced", "handed-off", "released", "granted"]);
+        history.Json.GetProperty("events").EnumerateArray().Select(one => one.GetProperty("type").GetString())
+            .ShouldBe(["forced", "handed-off", "released", "granted"]);
         history.Json.GetProperty("events")[3].GetProperty("owner").GetString().ShouldBe("job-7");
         history.Json.GetProperty("events")[3].GetProperty("token").GetInt64().ShouldBe(first.Token);
         history.Text.ShouldNotContain(first["lease"]);
@@ -78,7 +79,8 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var one = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var other = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await other.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
 
         var granted = await one.Http.PostAsync("/v1/locks/order:1");
         await one.Http.DeleteAsync(granted.Lease);
@@ -95,7 +97,8 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var production = await StartAsync(2);
         await using var replica = await StartAsync(2);
         await using var events = await replica.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 3, "all are subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 3, "all are subscribed");
 
         await staging.Http.DeleteAsync((await staging.Http.PostAsync("/v1/locks/order:1")).Lease);
         await Task.Delay(TimeSpan.FromMilliseconds(500)); // Longer than events are gathered for a message.
@@ -104,7 +107,8 @@ public sealed class EventTests(RedisServerFixture redis)
         (await events.NextAsync(2)).ShouldBe(["granted order:2", "released order:2"]);
 
         Task<TestService> StartAsync(int database) =>
-            TestService.StartAsync(redis.Server, $"Redis:ConnectionString={redis.Server.ConnectionString},defaultDatabase={database}", $"Redis:KeyPrefix={prefix}");
+            TestService.StartAsync(
+                redis.Server, $"Redis:ConnectionString={redis.Server.ConnectionString},defaultDatabase={database}", $"Redis:KeyPrefix={prefix}");
     }
 
     // In the first release, a message consists of 16 random bytes followed by the events.
@@ -115,10 +119,15 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
         var channel = $"{prefix}:service:events";
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
 
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        byte[] message = [.. Guid.NewGuid().ToByteArray(), .. Encoding.UTF8.GetBytes($$"""[{"type":"refused","name":"order:1","at":"{{TimeProvider.System.GetUtcNow():O}}"}]""")];
+        byte[] message =
+        [
+            .. Guid.NewGuid().ToByteArray(),
+            .. Encoding.UTF8.GetBytes($$"""[{"type":"refused","name":"order:1","at":"{{TimeProvider.System.GetUtcNow():O}}"}]"""),
+        ];
         await client.GetSubscriber().PublishAsync(RedisChannel.Literal(channel), message);
 
         (await events.NextAsync(1)).ShouldBe(["refused order:1"]);
@@ -135,7 +144,8 @@ public sealed class EventTests(RedisServerFixture redis)
 
         await server.RestartAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service is subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service is subscribed");
     }
 
     // The order matters because an acquisition that is applied after its release is dropped.
@@ -145,7 +155,8 @@ public sealed class EventTests(RedisServerFixture redis)
         var channel = $"{Guid.NewGuid():N}:service:events";
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={channel.Split(':')[0]}");
         await using var events = await service.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         var names = Enumerable.Range(0, 400).Select(number => $"order:{number}").ToArray();
         var replica = Guid.NewGuid().ToByteArray();

@@ -158,7 +158,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _events.Report(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
 
         ReasonsAfterGrace().ShouldBeEmpty();
-        _service.Services.GetRequiredService<EventHistory>().Of("a").Select(one => one.Type).ShouldBe([LockEventType.Forced, LockEventType.Released, LockEventType.Granted]);
+        _service.Services.GetRequiredService<EventHistory>().Of("a").Select(one => one.Type)
+            .ShouldBe([LockEventType.Forced, LockEventType.Released, LockEventType.Granted]);
     }
 
     [Fact]

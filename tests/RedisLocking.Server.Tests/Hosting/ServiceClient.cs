@@ -13,19 +13,29 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
     /// <summary>Creates a client for the same service that sends an API key.</summary>
     public ServiceClient With(string apiKey) => new(address, apiKey);
 
-    public Task<Answer> PostAsync(string path, object? body = null, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Post, path, body, headers);
+    public Task<Answer> PostAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
+        SendAsync(HttpMethod.Post, path, body, headers);
 
     public Task<Answer> GetAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Get, path, body: null, headers);
 
-    public Task<Answer> PutAsync(string path, object? body = null, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Put, path, body, headers);
+    public Task<Answer> PutAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
+        SendAsync(HttpMethod.Put, path, body, headers);
 
     public Task<Answer> PatchAsync(string path, object? body = null) => SendAsync(HttpMethod.Patch, path, body);
 
     public Task<Answer> DeleteAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Delete, path, body: null, headers);
 
-    public async Task<Answer> SendAsync(HttpMethod method, string path, object? body = null, (string Name, string Value)[]? headers = null, CancellationToken cancellationToken = default)
+    public async Task<Answer> SendAsync(
+        HttpMethod method,
+        string path,
+        object? body = null,
+        (string Name, string Value)[]? headers = null,
+        CancellationToken cancellationToken = default)
     {
-        using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative)) { Content = body as HttpContent ?? (body is null ? null : JsonContent.Create(body)) };
+        using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative))
+        {
+            Content = body as HttpContent ?? (body is null ? null : JsonContent.Create(body)),
+        };
         if (key is not null)
             request.Headers.Authorization = new("Bearer", key);
         foreach (var (name, value) in headers ?? [])
@@ -36,7 +46,8 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
             response.StatusCode,
             text.StartsWith('{') ? JsonSerializer.Deserialize<JsonElement>(text) : default,
             text,
-            response.Headers.Concat(response.Content.Headers).ToDictionary(header => header.Key, header => string.Join(",", header.Value), StringComparer.OrdinalIgnoreCase));
+            response.Headers.Concat(response.Content.Headers)
+                .ToDictionary(header => header.Key, header => string.Join(",", header.Value), StringComparer.OrdinalIgnoreCase));
     }
 
     /// <summary>Opens the stream of lock events.</summary>

@@ -44,7 +44,9 @@ internal sealed class TestService : IAsyncDisposable
 
     public static async Task<TestService> StartAsync(string environment, string[] settings, Action<IServiceCollection>? replace = null)
     {
-        var app = LockService.Create(["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")], replace);
+        var app = LockService.Create(
+            ["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")],
+            replace);
         await app.StartAsync().WithPatience();
         return new TestService(app);
     }

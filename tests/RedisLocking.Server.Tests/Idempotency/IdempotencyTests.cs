@@ -37,7 +37,11 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         var key = ("Idempotency-Key", "k");
         await service.Http.PostAsync("/v1/locks/order:1", body: null, key);
 
-        foreach (var other in new[] { await service.Http.PostAsync("/v1/locks/order:2", body: null, key), await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, key) })
+        foreach (var other in new[]
+        {
+            await service.Http.PostAsync("/v1/locks/order:2", body: null, key),
+            await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, key),
+        })
         {
             other.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
             other.Problem.ShouldBe("idempotency-mismatch");
@@ -103,7 +107,8 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
         Answer? again = null;
         await Eventually.BecomesTrueAsync(
-            async () => (again = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable, "Redis is available");
+            async () => (again = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable,
+            "Redis is available");
 
         again!.Status.ShouldBe(HttpStatusCode.Created);
     }

@@ -33,7 +33,8 @@ public sealed class JobTests(RedisServerFixture redis)
         var completed = status.GetProperty("lastCompleted").GetDateTimeOffset();
         completed.ShouldBe(new DateTimeOffset(2024, 1, 2, 3, 0, 0, TimeSpan.Zero));
         status.GetProperty("lastSuccess").GetDateTimeOffset().ShouldBeInRange(completed, status.GetProperty("now").GetDateTimeOffset());
-        (await service.Services.GetRequiredService<ILockProvider>().Job("night/report").RunOnceAsync(completed, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await service.Services.GetRequiredService<ILockProvider>().Job("night/report").RunOnceAsync(completed, (_, _) => Task.CompletedTask))
+            .ShouldBe(JobOutcome.AlreadyCompleted);
         var late = await service.Http.PostAsync("/v1/locks/night/report");
         foreach (var same in new[] { Tuesday, "2024-01-02T04:00:00+01:00", "2024-01-02 03:00:00.000z", "2024-01-01T22:00-05:00", "2024-01-02T05:00:00+0200" })
             (await SendAsync(service, late, "begin", new { occurrence = same })).Text.ShouldBe("""{"outcome":"already-completed"}""", same);
@@ -88,7 +89,8 @@ public sealed class JobTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
         var mutex = await service.Http.PostAsync("/v1/locks/report");
-        var (permit, leader) = (await service.Http.PostAsync("/v1/locks/pool", new { permits = 2 }), await service.Http.PostAsync("/v1/elections/billing", new { value = "" }));
+        var permit = await service.Http.PostAsync("/v1/locks/pool", new { permits = 2 });
+        var leader = await service.Http.PostAsync("/v1/elections/billing", new { value = "" });
 
         foreach (var (lease, step, body, expected) in new (Answer, string, object?, string)[]
         {
@@ -123,7 +125,10 @@ public sealed class JobTests(RedisServerFixture redis)
     {
         var key = NewApiKey.Create();
         await using var service = await TestService.StartAsync(
-            "Service:ApiKeys:0:Name=cron", $"Service:ApiKeys:0:Hash={key.Hash}", $"Service:ApiKeys:0:Scopes:0={scope}", $"Service:ApiKeys:0:Prefixes:0={prefix}");
+            "Service:ApiKeys:0:Name=cron",
+            $"Service:ApiKeys:0:Hash={key.Hash}",
+            $"Service:ApiKeys:0:Scopes:0={scope}",
+            $"Service:ApiKeys:0:Prefixes:0={prefix}");
         using var client = service.Http.With(key.Key);
         var lease = await service.Services.GetRequiredService<ILockProvider>().Mutex("report").TryAcquireDetachedAsync(TimeSpan.Zero);
         var handle = JsonSerializer.SerializeToElement(lease).GetString();
@@ -132,5 +137,6 @@ public sealed class JobTests(RedisServerFixture redis)
         (await client.PostAsync($"/v1/leases/{handle}/job/begin", new { occurrence = Monday })).Status.ShouldBe(begins);
     }
 
-    private static Task<Answer> SendAsync(TestService service, Answer granted, string step, object? body) => service.Http.PostAsync($"{granted.Lease}/job/{step}", body);
+    private static Task<Answer> SendAsync(TestService service, Answer granted, string step, object? body) =>
+        service.Http.PostAsync($"{granted.Lease}/job/{step}", body);
 }

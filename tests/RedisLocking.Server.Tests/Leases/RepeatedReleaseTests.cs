@@ -15,7 +15,8 @@ public sealed class RepeatedReleaseTests(RedisServerFixture redis)
     public async Task With_a_key_a_repeated_release_is_a_release(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
-        var (first, second) = (await service.Http.PostAsync("/v1/locks/a"), await service.Http.PostAsync("/v1/locks/b"));
+        var first = await service.Http.PostAsync("/v1/locks/a");
+        var second = await service.Http.PostAsync("/v1/locks/b");
         var key = ("Idempotency-Key", "one-for-everything");
 
         (await service.Http.DeleteAsync(first.Lease, key)).Status.ShouldBe(HttpStatusCode.NoContent);

@@ -21,7 +21,8 @@ public sealed class LimitTests
 
         var refused = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })));
 
-        refused.ShouldAllBe(answer => answer.Status == HttpStatusCode.TooManyRequests && answer.Headers["Retry-After"] == "1" && answer.Problem == "too-many-requests");
+        refused.ShouldAllBe(
+            answer => answer.Status == HttpStatusCode.TooManyRequests && answer.Headers["Retry-After"] == "1" && answer.Problem == "too-many-requests");
         (await service.Http.PostAsync("/v1/locks/b", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.TooManyRequests);
         (await service.Http.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Created);
 
@@ -48,13 +49,15 @@ public sealed class LimitTests
         answers.Count(answer => answer.Status == HttpStatusCode.TooManyRequests).ShouldBeGreaterThan(0);
         answers.Count(answer => answer.Status == HttpStatusCode.NotFound).ShouldBeGreaterThanOrEqualTo(20);
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are accepted again");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are accepted again");
     }
 
     [Fact]
     public async Task Whoever_signs_in_is_asked_for_a_key_while_callers_without_one_are_limited()
     {
-        await using var service = await TestService.StartAsync("Service:ApiKeys:0:Name=one", $"Service:ApiKeys:0:Hash=sha256:{new string('0', 64)}", "Service:ApiKeys:0:Scopes:0=read");
+        await using var service = await TestService.StartAsync(
+            "Service:ApiKeys:0:Name=one", $"Service:ApiKeys:0:Hash=sha256:{new string('0', 64)}", "Service:ApiKeys:0:Scopes:0=read");
 
         var others = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => service.Http.GetAsync("/v1/locks")));
         var signingIn = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.GetAsync("/v1/service")));

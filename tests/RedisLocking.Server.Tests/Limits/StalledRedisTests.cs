@@ -29,7 +29,8 @@ public sealed class StalledRedisTests
 
         answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.ServiceUnavailable && answer.Headers.ContainsKey("Retry-After"));
         redis.Resume();
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/last")).Status == HttpStatusCode.OK, "Redis has replied to all previous calls");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.PostAsync("/v1/sequences/last")).Status == HttpStatusCode.OK, "Redis has replied to all previous calls");
         var reads = RedisInfo.Fields(await redis.CliAsync("INFO", "commandstats"))["cmdstat_hmget"].Split(',')[0];
         reads.ShouldBeOneOf([.. Enumerable.Range(1, Budget).Select(count => $"calls={count}")]);
         await UntilFreeAsync(service);

@@ -38,7 +38,12 @@ public sealed class AcquireTests(RedisServerFixture redis)
         }
 
         (await service.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
-        foreach (var gone in new[] { await service.Http.DeleteAsync(granted.Lease), await service.Http.PutAsync(granted.Lease), await service.Http.GetAsync(granted.Lease) })
+        foreach (var gone in new[]
+        {
+            await service.Http.DeleteAsync(granted.Lease),
+            await service.Http.PutAsync(granted.Lease),
+            await service.Http.GetAsync(granted.Lease),
+        })
         {
             gone.Status.ShouldBe(HttpStatusCode.Gone);
             gone.Problem.ShouldBe("lease-gone");

@@ -150,7 +150,12 @@ public sealed class BadInputTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
 
-        foreach (var answer in new[] { await service.Http.GetAsync($"/v1/leases/{handle}"), await service.Http.PutAsync($"/v1/leases/{handle}"), await service.Http.DeleteAsync($"/v1/leases/{handle}") })
+        foreach (var answer in new[]
+        {
+            await service.Http.GetAsync($"/v1/leases/{handle}"),
+            await service.Http.PutAsync($"/v1/leases/{handle}"),
+            await service.Http.DeleteAsync($"/v1/leases/{handle}"),
+        })
             answer.Status.ShouldBe(HttpStatusCode.BadRequest);
     }
 
@@ -181,7 +186,10 @@ public sealed class BadInputTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
         var text = Encoding.GetEncoding(encoding);
-        var body = new ByteArrayContent([.. text.GetPreamble(), .. text.GetBytes("""{"owner":"Müller","MODE":"Read"}""")]) { Headers = { ContentType = new("application/json") } };
+        var body = new ByteArrayContent([.. text.GetPreamble(), .. text.GetBytes("""{"owner":"Müller","MODE":"Read"}""")])
+        {
+            Headers = { ContentType = new("application/json") },
+        };
 
         var answer = await service.Http.PostAsync("/v1/locks/a", body);
 

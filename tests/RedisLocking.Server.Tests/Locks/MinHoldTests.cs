@@ -60,8 +60,11 @@ public sealed class MinHoldTests(RedisServerFixture redis)
     [InlineData(true)]
     public async Task A_grant_that_no_client_has_got_frees_the_lock_at_once(bool isRedis)
     {
-        string[] settings = isRedis ? [$"Redis:ConnectionString={redis.Server.ConnectionString}", $"Redis:KeyPrefix={Guid.NewGuid():N}", .. TestService.LongDeadlines] : [];
-        await using var service = await TestService.StartAsync("Development", settings, services => services.AddSingleton<IIdempotencyRecords, RecordsWithoutOutcomes>());
+        string[] settings = isRedis
+            ? [$"Redis:ConnectionString={redis.Server.ConnectionString}", $"Redis:KeyPrefix={Guid.NewGuid():N}", .. TestService.LongDeadlines]
+            : [];
+        await using var service = await TestService.StartAsync(
+            "Development", settings, services => services.AddSingleton<IIdempotencyRecords, RecordsWithoutOutcomes>());
 
         (await service.Http.PostAsync("/v1/locks/a", new { minHold = "1h" }, ("Idempotency-Key", "k"))).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
 

@@ -58,7 +58,8 @@ public sealed class WaitsTests(RedisServerFixture redis)
 
         var seen = await orders.GetAsync("/v1/waits");
 
-        seen.Json.GetProperty("waits").EnumerateArray().Select(wait => wait.GetProperty("holds").ToString()).ShouldBe(["[\"order:2\"]", "[]"], ignoreOrder: true);
+        seen.Json.GetProperty("waits").EnumerateArray().Select(wait => wait.GetProperty("holds").ToString())
+            .ShouldBe(["[\"order:2\"]", "[]"], ignoreOrder: true);
         seen.Text.ShouldNotContain("user:");
         (await orders.GetAsync("/v1/waits?prefix=user:"))["waits"].ShouldBe("[]");
     }
@@ -85,5 +86,6 @@ public sealed class WaitsTests(RedisServerFixture redis)
     }
 
     private static Task UntilListedAsync(ServiceClient http, int count) =>
-        Eventually.BecomesTrueAsync(async () => (await http.GetAsync("/v1/waits")).Json.GetProperty("waits").GetArrayLength() == count, $"{count} waits are listed");
+        Eventually.BecomesTrueAsync(
+            async () => (await http.GetAsync("/v1/waits")).Json.GetProperty("waits").GetArrayLength() == count, $"{count} waits are listed");
 }

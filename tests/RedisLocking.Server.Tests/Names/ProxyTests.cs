@@ -19,7 +19,10 @@ public sealed class ProxyTests
         using var connection = new TcpClient();
         await connection.ConnectAsync(service.Address.Host, service.Address.Port).WithPatience();
 
-        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST {target} HTTP/1.1\r\nHost: locks.example\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")).AsTask().WithPatience();
+        await connection.GetStream()
+            .WriteAsync(Encoding.ASCII.GetBytes($"POST {target} HTTP/1.1\r\nHost: locks.example\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"))
+            .AsTask()
+            .WithPatience();
 
         using var reader = new StreamReader(connection.GetStream());
         (await reader.ReadLineAsync().WithPatience()).ShouldBe("HTTP/1.1 201 Created");

@@ -9,7 +9,11 @@ public sealed class NameOrderTests
     [Fact]
     public void Names_are_sorted_by_the_numbers_in_them_and_letter_case_decides_last()
     {
-        string[] sorted = ["", "7", "07:a", "a", "order", "order:", "Order:9", "order:9", "order:9:2", "order:010", "order:10", "order:99999999999999999999", "order:100000000000000000000", "ä"];
+        string[] sorted =
+        [
+            "", "7", "07:a", "a", "order", "order:", "Order:9", "order:9", "order:9:2", "order:010", "order:10",
+            "order:99999999999999999999", "order:100000000000000000000", "ä",
+        ];
 
         sorted.Order(Comparer<string>.Create(NameOrder.Compare)).ShouldBe(sorted);
         sorted.Reverse().Order(Comparer<string>.Create(NameOrder.Compare)).ShouldBe(sorted);

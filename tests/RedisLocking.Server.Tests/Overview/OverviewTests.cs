@@ -28,7 +28,8 @@ public sealed class OverviewTests(RedisServerFixture redis)
         (await NamesAsync(service, "?sort=age")).ShouldBe(["order:1", "order:2", "user:1"]);
 
         var first = (await service.Http.GetAsync("/v1/overview?size=1")).Json;
-        (first.GetProperty("count").GetInt32(), first.GetProperty("locks").GetArrayLength(), first.GetProperty("isComplete").GetBoolean()).ShouldBe((3, 1, true));
+        (first.GetProperty("count").GetInt32(), first.GetProperty("locks").GetArrayLength(), first.GetProperty("isComplete").GetBoolean())
+            .ShouldBe((3, 1, true));
     }
 
     [Fact]
@@ -52,10 +53,15 @@ public sealed class OverviewTests(RedisServerFixture redis)
         await service.Http.PostAsync("/v1/locks/order:1");
         var waiting = Enumerable.Range(0, 3).Select(_ => service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s", ttl = "100ms" })).ToList();
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/overview")).Json.GetProperty("waiters").GetInt32() == 3, "three requests wait");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.GetAsync("/v1/overview")).Json.GetProperty("waiters").GetInt32() == 3, "three requests wait");
         (await service.Http.GetAsync("/v1/locks/order:1")).Json.GetProperty("waiters").GetInt32().ShouldBe(3);
         await Eventually.BecomesTrueAsync(
-            async () => (await service.Http.GetAsync("/v1/contention")).Json.GetProperty("locks").EnumerateArray().Any(one => one.GetProperty("waiters").GetInt32() == 3), "the lock is listed as contended before any wait completes");
+            async () => (await service.Http.GetAsync("/v1/contention")).Json
+                .GetProperty("locks")
+                .EnumerateArray()
+                .Any(one => one.GetProperty("waiters").GetInt32() == 3),
+            "the lock is listed as contended before any wait completes");
 
         await service.Http.DeleteAsync("/v1/locks/order:1");
         await Task.WhenAll(waiting);
@@ -67,8 +73,13 @@ public sealed class OverviewTests(RedisServerFixture redis)
         const string key = "a-key-with-a-prefix";
         await using var service = await TestService.StartAsync("Production",
         [
-            "Service:ApiKeys:0:Name=orders", $"Service:ApiKeys:0:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}", "Service:ApiKeys:0:Scopes:0=admin",
-            "Service:ApiKeys:0:Prefixes:0=order:", "Service:ApiKeys:1:Name=all", $"Service:ApiKeys:1:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData("all"u8))}", "Service:ApiKeys:1:Scopes:0=admin",
+            "Service:ApiKeys:0:Name=orders",
+            $"Service:ApiKeys:0:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}",
+            "Service:ApiKeys:0:Scopes:0=admin",
+            "Service:ApiKeys:0:Prefixes:0=order:",
+            "Service:ApiKeys:1:Name=all",
+            $"Service:ApiKeys:1:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData("all"u8))}",
+            "Service:ApiKeys:1:Scopes:0=admin",
         ]);
         using var all = service.Http.With("all");
         using var orders = service.Http.With(key);

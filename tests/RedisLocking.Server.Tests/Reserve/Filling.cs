@@ -11,11 +11,14 @@ internal static class Filling
     public const int Megabyte = 1024 * 1024;
 
     public static Task<Answer> CreateAsync(this TestService service, string key, int bytes = 3) =>
-        service.Http.PutAsync($"/v1/kv/{key}", new StringContent($"\"{new string('x', bytes - 2)}\"", Encoding.UTF8, "application/json"), ("If-None-Match", "*"));
+        service.Http.PutAsync(
+            $"/v1/kv/{key}", new StringContent($"\"{new string('x', bytes - 2)}\"", Encoding.UTF8, "application/json"), ("If-None-Match", "*"));
 
     public static Task<Answer> RemoveAsync(this TestService service, string key) => service.Http.DeleteAsync($"/v1/kv/{key}", ("If-Match", "*"));
 
-    public static async Task<long> UsedAsync(this RedisServer redis) => long.Parse(RedisInfo.Fields(await redis.CliAsync("INFO", "memory"))["used_memory"], CultureInfo.InvariantCulture);
+    public static async Task<long> UsedAsync(this RedisServer redis) =>
+        long.Parse(RedisInfo.Fields(await redis.CliAsync("INFO", "memory"))["used_memory"], CultureInfo.InvariantCulture);
 
-    public static Task LimitAsync(this RedisServer redis, long bytes) => redis.CliAsync("CONFIG", "SET", "maxmemory", bytes.ToString(CultureInfo.InvariantCulture));
+    public static Task LimitAsync(this RedisServer redis, long bytes) =>
+        redis.CliAsync("CONFIG", "SET", "maxmemory", bytes.ToString(CultureInfo.InvariantCulture));
 }

@@ -60,7 +60,8 @@ public sealed class FullRedisTests
         (await service.Http.DeleteAsync("/v1/locks/new")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.GetAsync("/v1/kv?prefix=old"))["count"].ShouldBe("1");
         (await service.Http.GetAsync("/v1/sequences/invoice")).Status.ShouldBe(HttpStatusCode.OK);
-        (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "old" }, new { op = "delete", key = "old" } } })).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "old" }, new { op = "delete", key = "old" } } })).Status
+            .ShouldBe(HttpStatusCode.OK);
 
         await redis.CliAsync("DEL", "of-another-program");
         (await service.CreateAsync("fits")).Status.ShouldBe(HttpStatusCode.Created);
@@ -88,7 +89,8 @@ public sealed class FullRedisTests
     public async Task In_a_Cluster_one_full_primary_is_enough()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromSeconds(30));
-        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
+        await using var service = await TestService.StartAsync(
+            [$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
         await (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
@@ -101,7 +103,8 @@ public sealed class FullRedisTests
     public async Task A_size_works_on_a_rented_Redis_without_maxmemory_and_also_stops_a_new_index()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud);
-        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
+        await using var service = await TestService.StartAsync(
+            [$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
         await redis.Primaries[0].CliAsync("SETRANGE", "large", "12000000", "x");
@@ -121,7 +124,9 @@ public sealed class FullRedisTests
 
         (await service.CreateAsync("a", Megabyte)).Status.ShouldBe(HttpStatusCode.Created);
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains(expected, StringComparison.Ordinal), "the status has the warning");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains(expected, StringComparison.Ordinal),
+            "the status has the warning");
     }
 
     [Theory]
@@ -144,13 +149,16 @@ public sealed class FullRedisTests
 
     // The service can cache the memory usage for one second.
     private static Task UntilRefusedAsync(TestService service) =>
-        Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are rejected");
+        Eventually.BecomesTrueAsync(
+            async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are rejected");
 
     private static async Task ShouldRefuseWritesAsync(TestService service, string cause)
     {
         foreach (var refused in await Task.WhenAll(
                      service.CreateAsync("new"),
-                     service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "transaction", transaction = new { then = new[] { new { op = "put", key = "new", value = 1 } } } } } }),
+                     service.Http.PostAsync(
+                         "/v1/kv",
+                         new { then = new[] { new { op = "transaction", transaction = new { then = new[] { new { op = "put", key = "new", value = 1 } } } } } }),
                      service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "next", key = "invoice" } } }),
                      service.Http.PostAsync("/v1/sequences/invoice"),
                      service.Http.PutAsync("/v1/sequences/invoice", new { next = 7 }),

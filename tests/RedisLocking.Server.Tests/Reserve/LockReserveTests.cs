@@ -54,7 +54,8 @@ public sealed class LockReserveTests : IDisposable
     public async Task Writes_that_wait_share_a_slow_reading()
     {
         var answer = new TaskCompletionSource();
-        (_answer, _readingTakes) = (answer.Task, TimeSpan.FromSeconds(2));
+        _answer = answer.Task;
+        _readingTakes = TimeSpan.FromSeconds(2);
         var writes = Enumerable.Range(0, 20).Select(_ => WriteAsync(1)).ToList();
 
         answer.SetResult();

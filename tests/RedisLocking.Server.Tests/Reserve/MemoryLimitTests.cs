@@ -45,7 +45,8 @@ public sealed class MemoryLimitTests
     [InlineData("", "75%", "Store:MemoryLimit is set, but Redis:ConnectionString is not.")]
     public async Task A_limit_that_cannot_work_stops_the_start(string connectionString, string limit, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync($"Redis:ConnectionString={connectionString}", $"Store:MemoryLimit={limit}"));
+        var refused = await Should.ThrowAsync<OptionsValidationException>(
+            () => TestService.StartAsync($"Redis:ConnectionString={connectionString}", $"Store:MemoryLimit={limit}"));
 
         refused.Message.ShouldContain(expected);
     }

@@ -37,7 +37,12 @@ public sealed class SequenceTests(RedisServerFixture redis)
         (await http.PostAsync(seats, new { count = 3 }))["last"].ShouldBe("12");
         var exhausted = await http.PostAsync(seats, new { count = 3 });
         (exhausted.Status, exhausted.Problem, exhausted["left"]).ShouldBe((HttpStatusCode.Conflict, "exhausted", "2"));
-        foreach (var answer in new[] { await http.PatchAsync(seats, new { add = -4 }), await http.PatchAsync(seats, new { add = 3 }), await http.PatchAsync(seats, new { add = long.MinValue }) })
+        foreach (var answer in new[]
+        {
+            await http.PatchAsync(seats, new { add = -4 }),
+            await http.PatchAsync(seats, new { add = 3 }),
+            await http.PatchAsync(seats, new { add = long.MinValue }),
+        })
         {
             (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.Conflict, "out-of-range"));
             answer["detail"].ShouldContain("The next number of the sequence 'seat' is 13");
@@ -57,7 +62,8 @@ public sealed class SequenceTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
 
-        (await http.PutAsync("/v1/sequences/slot", new { range = new { minimum = 5, maximum = 8, cycle = true } })).Text.ShouldBe("""{"name":"slot","next":5}""");
+        (await http.PutAsync("/v1/sequences/slot", new { range = new { minimum = 5, maximum = 8, cycle = true } })).Text
+            .ShouldBe("""{"name":"slot","next":5}""");
         (await http.PostAsync("/v1/sequences/slot", new { count = 4 }))["last"].ShouldBe("8");
         (await http.PostAsync("/v1/sequences/slot?minimum=5&maximum=8&cycle=true"))["first"].ShouldBe("5");
         var other = await http.PostAsync("/v1/sequences/slot?maximum=8");
@@ -78,9 +84,12 @@ public sealed class SequenceTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
-        var taken = await Task.WhenAll(Enumerable.Range(0, 200).Select(one => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (one % 3) }))).WithPatience();
+        var taken = await Task.WhenAll(Enumerable.Range(0, 200).Select(one => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (one % 3) })))
+            .WithPatience();
 
-        var numbers = taken.SelectMany(answer => Enumerable.Range(answer.Json.GetProperty("first").GetInt32(), answer.Json.GetProperty("count").GetInt32())).Order().ToList();
+        var numbers = taken.SelectMany(answer => Enumerable.Range(answer.Json.GetProperty("first").GetInt32(), answer.Json.GetProperty("count").GetInt32()))
+            .Order()
+            .ToList();
         numbers.ShouldBe(Enumerable.Range(1, numbers.Count));
     }
 
@@ -109,7 +118,8 @@ public sealed class SequenceTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.SendAsync(new HttpMethod(method), $"/v1/sequences/a{query}", body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"));
+        var answer = await service.Http.SendAsync(
+            new HttpMethod(method), $"/v1/sequences/a{query}", body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"));
 
         answer.Status.ShouldBe(HttpStatusCode.BadRequest);
         answer["detail"].ShouldContain(expected);

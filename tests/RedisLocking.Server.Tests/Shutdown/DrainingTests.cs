@@ -78,7 +78,8 @@ public sealed class DrainingTests(RedisServerFixture redis)
         (await waiting).Headers["Retry-After"].ShouldBe("1");
 
         // The response doesn't wait for the call that leaves the queue. Without that call, the queue entry would remain for 30 seconds.
-        await Eventually.BecomesTrueAsync(async () => (await other.Http.GetAsync("/v1/locks/a"))["waiters"] == "0", "the request has left the queue", TimeSpan.FromSeconds(10));
+        await Eventually.BecomesTrueAsync(
+            async () => (await other.Http.GetAsync("/v1/locks/a"))["waiters"] == "0", "the request has left the queue", TimeSpan.FromSeconds(10));
         (await other.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 

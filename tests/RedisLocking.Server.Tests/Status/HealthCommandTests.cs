@@ -20,7 +20,10 @@ public sealed class HealthCommandTests
     [InlineData("http://127.0.0.1:85/healthz", "urls=http://+:83", "Kestrel:Endpoints:Own:Url=http://127.0.0.1:85")]
     [InlineData("http://localhost:8080/healthz", "urls=http://unix:/run/locks.sock")]
     public void HealthOf_EachWayToSayAnAddress_IsWhereTheServiceListens(string expected, params string[] settings) =>
-        HealthCommand.HealthOf(new ConfigurationBuilder().AddInMemoryCollection(settings.Select(setting => KeyValuePair.Create(setting.Split('=')[0], (string?)setting.Split('=')[1]))).Build())
+        HealthCommand.HealthOf(
+            new ConfigurationBuilder()
+                .AddInMemoryCollection(settings.Select(setting => KeyValuePair.Create(setting.Split('=')[0], (string?)setting.Split('=')[1])))
+                .Build())
             .ShouldBe(new Uri(expected));
 
     [Fact]
@@ -43,7 +46,8 @@ public sealed class HealthCommandTests
         try
         {
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            using var certificate = new CertificateRequest("CN=locks.example", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
+            using var certificate = new CertificateRequest("CN=locks.example", key, HashAlgorithmName.SHA256)
+                .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
             await File.WriteAllBytesAsync(file, certificate.Export(X509ContentType.Pfx));
             var url = $"https://127.0.0.1:{LoopbackPort.Pick()}";
             await using var service = await TestService.StartAsync($"Kestrel:Endpoints:Own:Url={url}", $"Kestrel:Endpoints:Own:Certificate:Path={file}");

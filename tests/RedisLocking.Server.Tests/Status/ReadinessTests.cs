@@ -31,7 +31,8 @@ public sealed class ReadinessTests
         await redis.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await Task.Delay(TimeSpan.FromSeconds(1.1)); // The service uses the result of an earlier probe for a second.
 
-        var (renewal, probe) = (service.Http.PutAsync(held.Lease), service.Http.GetAsync("/readyz"));
+        var renewal = service.Http.PutAsync(held.Lease);
+        var probe = service.Http.GetAsync("/readyz");
         (await probe).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await renewal).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
@@ -44,12 +45,14 @@ public sealed class ReadinessTests
         await using var service = await TestService.StartAsync(redis, $"Metrics:Port={port}", TestService.ShortDeadline);
         using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
         string[] lines = [];
-        Task UntilAsync(string line) => Eventually.BecomesTrueAsync(async () => (lines = (await metrics.GetAsync("/metrics")).Text.Split('\n')).Contains(line), line);
+        Task UntilAsync(string line) =>
+            Eventually.BecomesTrueAsync(async () => (lines = (await metrics.GetAsync("/metrics")).Text.Split('\n')).Contains(line), line);
         await service.Http.GetAsync("/readyz");
 
         await UntilAsync("redislocking_service_redis_up 1");
         await UntilAsync($"redislocking_service_redis_memory_max_bytes{{server_address=\"{redis.Endpoint}\"}} 100000000");
-        lines.ShouldContain(line => line.StartsWith($"redislocking_service_redis_memory_used_bytes{{server_address=\"{redis.Endpoint}\"}} ", StringComparison.Ordinal));
+        lines.ShouldContain(
+            line => line.StartsWith($"redislocking_service_redis_memory_used_bytes{{server_address=\"{redis.Endpoint}\"}} ", StringComparison.Ordinal));
         lines.ShouldContain("redislocking_service_writes_refused_total 0");
         lines.ShouldNotContain(line => line.Contains("/readyz", StringComparison.Ordinal));
         lines.Where(line => line.StartsWith("redislocking_acquisitions_total", StringComparison.Ordinal)).ShouldAllBe(line => line.EndsWith(" 0"));

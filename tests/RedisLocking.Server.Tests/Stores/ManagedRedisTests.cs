@@ -24,7 +24,8 @@ public sealed class ManagedRedisTests
 
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
         await Eventually.BecomesTrueAsync(
-            async () => (await redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "it listens to other replicas on the new primary, without a request");
+            async () => (await redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1,
+            "it listens to other replicas on the new primary, without a request");
         await ShouldServeAsync(service, granted);
     }
 
@@ -41,7 +42,8 @@ public sealed class ManagedRedisTests
         for (var rotation = 0; rotation < 3; rotation++)
         {
             await password.RotateAsync();
-            await Eventually.BecomesTrueAsync(async () => (await redis.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "it has logged in again");
+            await Eventually.BecomesTrueAsync(
+                async () => (await redis.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "it has logged in again");
             await ShouldServeAsync(service, granted);
         }
     }
@@ -50,7 +52,8 @@ public sealed class ManagedRedisTests
     public async Task The_password_of_the_locks_is_not_sent_to_another_server_of_the_values()
     {
         using var password = await RotatingPassword.CreateAsync();
-        await using var service = await TestService.StartAsync("Redis:ConnectionString=127.0.0.1:1", $"Redis:PasswordFile={password.FilePath}", "Store:ConnectionString=127.0.0.1:1,defaultDatabase=1");
+        await using var service = await TestService.StartAsync(
+            "Redis:ConnectionString=127.0.0.1:1", $"Redis:PasswordFile={password.FilePath}", "Store:ConnectionString=127.0.0.1:1,defaultDatabase=1");
 
         service.Services.GetRequiredService<IOptions<RedisStoreOptions>>().Value.PasswordFile.ShouldBeNull();
     }
@@ -60,7 +63,8 @@ public sealed class ManagedRedisTests
     [InlineData("", "Redis:PasswordFile is set, but Redis:ConnectionString is not.")]
     public async Task A_password_file_that_cannot_work_stops_the_start(string connectionString, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync($"Redis:ConnectionString={connectionString}", "Redis:PasswordFile=missing"));
+        var refused = await Should.ThrowAsync<OptionsValidationException>(
+            () => TestService.StartAsync($"Redis:ConnectionString={connectionString}", "Redis:PasswordFile=missing"));
 
         refused.Message.ShouldContain(expected);
     }
@@ -68,11 +72,13 @@ public sealed class ManagedRedisTests
     [Fact]
     public async Task A_policy_that_evicts_is_in_the_status_and_the_service_is_ready()
     {
-        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"] });
+        await using var redis = await RedisServer.StartAsync(
+            new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"] });
         await using var service = await TestService.StartAsync(redis);
 
         await Eventually.BecomesTrueAsync(
-            async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains("maxmemory-policy volatile-lru", StringComparison.Ordinal), "the status has the warning");
+            async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains("maxmemory-policy volatile-lru", StringComparison.Ordinal),
+            "the status has the warning");
 
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
     }

@@ -52,7 +52,8 @@ public sealed class OutageTests
 
         await redis.RestartAsync();
         Answer? granted = null;
-        await Eventually.BecomesTrueAsync(async () => (granted = await service.Http.PostAsync("/v1/locks/a")).Status == HttpStatusCode.Created, "locks are granted");
+        await Eventually.BecomesTrueAsync(
+            async () => (granted = await service.Http.PostAsync("/v1/locks/a")).Status == HttpStatusCode.Created, "locks are granted");
         await redis.CliAsync("FLUSHALL");
 
         (await service.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(granted!.Token);

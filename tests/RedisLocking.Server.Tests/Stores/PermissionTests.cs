@@ -8,7 +8,11 @@ namespace RedisLocking.Server.Tests.Stores;
 [Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests
 {
-    private static readonly string[] Rows = ["administration", "elections", "versioned values", "lifetimes of versioned values", "listing versioned values", "history of versioned values", "lock service"];
+    private static readonly string[] Rows =
+    [
+        "administration", "elections", "versioned values", "lifetimes of versioned values", "listing versioned values",
+        "history of versioned values", "lock service",
+    ];
 
     [Fact]
     public async Task Everything_works_with_the_permissions_of_the_row_and_those_that_it_names()
@@ -18,7 +22,9 @@ public sealed class PermissionTests
         string[] settings = ["Redis:KeyPrefix=locks", "Store:KeyPrefix=store", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30"];
         await using var service = await TestService.StartAsync(redis.Server, settings);
         await using var other = await TestService.StartAsync(redis.Server, settings);
-        await Eventually.BecomesTrueAsync(async () => (await redis.Administrator.SendAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 2, "both are subscribed");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Administrator.SendAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 2,
+            "both are subscribed");
         await using var events = await other.Http.ListenAsync();
 
         var granted = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));

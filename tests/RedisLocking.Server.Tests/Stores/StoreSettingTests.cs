@@ -24,7 +24,8 @@ public sealed class StoreSettingTests(RedisServerFixture redis)
     public async Task Locks_are_in_the_Redis_of_the_applications_connection_strings()
     {
         var prefix = $"{Guid.NewGuid():N}";
-        await using var service = await TestService.StartAsync($"ConnectionStrings:Redis={redis.Server.ConnectionString}", $"Redis:KeyPrefix={prefix}", $"Store:KeyPrefix={prefix}-store");
+        await using var service = await TestService.StartAsync(
+            $"ConnectionStrings:Redis={redis.Server.ConnectionString}", $"Redis:KeyPrefix={prefix}", $"Store:KeyPrefix={prefix}-store");
 
         await service.Http.PostAsync("/v1/locks/a");
 

@@ -18,8 +18,10 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (_one, _other) = (await StartReplicaAsync(), await StartReplicaAsync());
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{_prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
+        _one = await StartReplicaAsync();
+        _other = await StartReplicaAsync();
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{_prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
     }
 
     public async ValueTask DisposeAsync()
@@ -48,7 +50,9 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
 
         var leader = await _one.Http.PostAsync("/v1/elections/expired", new { value = "a", ttl = "2s" });
         var reader = await _one.Http.PostAsync("/v1/locks/expired-reader", new { ttl = "100ms", mode = "read" });
-        await Eventually.BecomesTrueAsync(async () => (await _other.Http.PutAsync($"{leader.Lease}/value", new { value = "b" })).Status == HttpStatusCode.Gone, "the leadership has expired");
+        await Eventually.BecomesTrueAsync(
+            async () => (await _other.Http.PutAsync($"{leader.Lease}/value", new { value = "b" })).Status == HttpStatusCode.Gone,
+            "the leadership has expired");
         await ShouldBeGoneEverywhereAsync(reader);
 
         await ShouldSumToAsync("election expired=1, mutex refused=1, read expired=1, semaphore forced=1, write expired=1", Lost, _one, _other);

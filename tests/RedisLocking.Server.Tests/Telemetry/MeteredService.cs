@@ -22,7 +22,9 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
     /// <summary>Returns the series of a metric, keyed by their label values, such as <c>mutex expired</c>.</summary>
     public async Task<Dictionary<string, double>> ReadAsync(string metric) => (await _metrics.GetAsync("/metrics")).Text.Split('\n')
         .Where(line => line.Split('{', ' ')[0] == metric)
-        .ToDictionary(line => string.Join(' ', line.Split('"').Where((_, index) => index % 2 == 1)), line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+        .ToDictionary(
+            line => string.Join(' ', line.Split('"').Where((_, index) => index % 2 == 1)),
+            line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
     /// <summary>Sums a metric across instances and formats the nonzero series in order, such as <c>mutex expired=2, read forced=1</c>.</summary>
     public static async Task<string> SumAsync(string metric, params MeteredService[] replicas) => string.Join(", ", (await Task.WhenAll(replicas.Select(one => one.ReadAsync(metric))))

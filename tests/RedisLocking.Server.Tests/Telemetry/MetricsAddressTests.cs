@@ -21,7 +21,8 @@ public sealed class MetricsAddressTests
     [InlineData("127.0.0.1", true, 0)]
     public async Task It_listens_on_all_addresses_and_warns_unless_one_is_set(string address, bool isLoopback, int warnings)
     {
-        var (port, log) = (LoopbackPort.Pick(), new RecordedLog(LogLevel.Warning));
+        var port = LoopbackPort.Pick();
+        var log = new RecordedLog(LogLevel.Warning);
         await using var service = await TestService.StartAsync(
             "Development", [$"Metrics:Port={port}", $"Metrics:Address={address}"], services => services.AddSingleton<ILoggerFactory>(log));
         using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));

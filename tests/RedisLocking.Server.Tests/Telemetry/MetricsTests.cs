@@ -24,8 +24,17 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
 
         var text = (await metrics.GetAsync("/metrics")).Text;
 
-        Samples(text).ShouldContain(sample => sample.StartsWith("redislocking_acquisitions_total{", StringComparison.Ordinal) && sample.Contains("kind=\"mutex\"", StringComparison.Ordinal));
-        foreach (var name in new[] { "redislocking_service_waiting 0", "http_server_request_duration_seconds_count", "dotnet_process_memory_working_set_bytes", "kestrel_active_connections", "redislocking_wait_duration_seconds_bucket" })
+        Samples(text).ShouldContain(
+            sample => sample.StartsWith("redislocking_acquisitions_total{", StringComparison.Ordinal)
+                && sample.Contains("kind=\"mutex\"", StringComparison.Ordinal));
+        foreach (var name in new[]
+        {
+            "redislocking_service_waiting 0",
+            "http_server_request_duration_seconds_count",
+            "dotnet_process_memory_working_set_bytes",
+            "kestrel_active_connections",
+            "redislocking_wait_duration_seconds_bucket",
+        })
             text.ShouldContain(name);
         text.ShouldNotContain("secret-name");
         text.ShouldNotContain(held["lease"]);
@@ -162,7 +171,11 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
             }
 
             var name = sample.Groups["name"].Value;
-            if (!types.ContainsKey(name) && !types.Any(type => type.Value == "histogram" && name.StartsWith(type.Key, StringComparison.Ordinal) && name[type.Key.Length..] is "_bucket" or "_sum" or "_count"))
+            if (!types.ContainsKey(name)
+                && !types.Any(
+                    type => type.Value == "histogram"
+                        && name.StartsWith(type.Key, StringComparison.Ordinal)
+                        && name[type.Key.Length..] is "_bucket" or "_sum" or "_count"))
                 mistakes.Add($"{name} has no TYPE.");
             if (!seen.Add(name + sample.Groups["labels"].Value))
                 mistakes.Add($"'{line}' stands twice.");

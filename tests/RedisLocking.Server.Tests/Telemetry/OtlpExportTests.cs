@@ -27,7 +27,8 @@ public sealed class OtlpExportTests
         var spans = receiver.Spans.Where(span => span["url.path"] == $"/v1/locks/{name}").ToList();
 
         spans.Select(span => span["http.response.status_code"]).ShouldBe(["201", "409"], ignoreOrder: true);
-        spans.ShouldAllBe(span => span.Name == $"POST {span["http.route"]}" && span["http.route"].StartsWith("/v1/locks/{") && span["http.request.method"] == "POST");
+        spans.ShouldAllBe(
+            span => span.Name == $"POST {span["http.route"]}" && span["http.route"].StartsWith("/v1/locks/{") && span["http.request.method"] == "POST");
         receiver.Spans.ShouldNotContain(span => span["url.path"] == "/readyz");
         receiver.BodiesAt("/v1/metrics").ShouldContain(body => Encoding.UTF8.GetString(body).Contains("redislocking.leases.lost"), "its series start at 0");
     }
@@ -59,7 +60,8 @@ public sealed class OtlpExportTests
         paths.ShouldContain("/V1/LEASES/*");
         paths.Count.ShouldBeGreaterThanOrEqualTo(4);
         foreach (var secret in new[] { handle, key.Key, key.Hash, "key-of-mine" })
-            receiver.BodiesAt("/v1/traces").Concat(receiver.BodiesAt("/v1/metrics")).Count(body => body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(secret)) >= 0).ShouldBe(0);
+            receiver.BodiesAt("/v1/traces").Concat(receiver.BodiesAt("/v1/metrics")).Count(body => body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(secret)) >= 0)
+                .ShouldBe(0);
     }
 
     [Theory]
@@ -68,7 +70,12 @@ public sealed class OtlpExportTests
     public async Task A_signals_own_endpoint_exports_that_signal_alone(string signal, string other)
     {
         await using var receiver = await OtlpReceiver.StartAsync();
-        await using (var service = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT={receiver.Address}/own/{signal}", $"OTEL_EXPORTER_OTLP_{signal}_PROTOCOL=http/protobuf"))
+        string[] settings =
+        [
+            $"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT={receiver.Address}/own/{signal}",
+            $"OTEL_EXPORTER_OTLP_{signal}_PROTOCOL=http/protobuf",
+        ];
+        await using (var service = await TestService.StartAsync(settings))
             await service.Http.PostAsync("/v1/locks/a");
 
         receiver.BodiesAt($"/own/{signal}").ShouldNotBeEmpty();
@@ -85,7 +92,8 @@ public sealed class OtlpExportTests
     {
         await using var receiver = await OtlpReceiver.StartAsync();
 
-        var refused = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf, $"{variable}={value}").ShouldThrowAsync<OptionsValidationException>();
+        var refused = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf, $"{variable}={value}")
+            .ShouldThrowAsync<OptionsValidationException>();
 
         refused.Failures.ShouldBe([message]);
     }

@@ -11,5 +11,8 @@ internal sealed record OtlpSpan(string Name, IReadOnlyDictionary<string, string>
         from resource in ProtobufMessage.Read(request).Messages(ResourceSpans)
         from scope in resource.Messages(ScopeSpans)
         from span in scope.Messages(Spans)
-        select new OtlpSpan(span.Text(SpanName), span.Messages(SpanAttributes).ToDictionary(attribute => attribute.Text(Key), attribute => attribute.Messages(Value).Single().FirstValue, StringComparer.Ordinal));
+        select new OtlpSpan(
+            span.Text(SpanName),
+            span.Messages(SpanAttributes)
+                .ToDictionary(attribute => attribute.Text(Key), attribute => attribute.Messages(Value).Single().FirstValue, StringComparer.Ordinal));
 }

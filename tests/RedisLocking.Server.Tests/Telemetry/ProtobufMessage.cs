@@ -10,7 +10,8 @@ internal sealed class ProtobufMessage
     private readonly List<(int Number, object Value)> _fields = [];
 
     /// <summary>Gets the only field of a <c>oneof</c> message as a string.</summary>
-    public string FirstValue => _fields[0].Value is byte[] text ? Encoding.UTF8.GetString(text) : Convert.ToString(_fields[0].Value, CultureInfo.InvariantCulture)!;
+    public string FirstValue =>
+        _fields[0].Value is byte[] text ? Encoding.UTF8.GetString(text) : Convert.ToString(_fields[0].Value, CultureInfo.InvariantCulture)!;
 
     public static ProtobufMessage Read(ReadOnlySpan<byte> bytes)
     {

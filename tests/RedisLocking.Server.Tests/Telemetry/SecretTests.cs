@@ -19,7 +19,8 @@ public sealed class SecretTests
         var key = NewApiKey.Create();
         var app = LockService.Create(
         [
-            "--environment", "Production", "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Microsoft.AspNetCore.Routing=Information", "--Service:ApiKeys:0:Name=one", $"--Service:ApiKeys:0:Hash={key.Hash}", "--Service:ApiKeys:0:Scopes:0=admin",
+            "--environment", "Production", "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Microsoft.AspNetCore.Routing=Information",
+            "--Service:ApiKeys:0:Name=one", $"--Service:ApiKeys:0:Hash={key.Hash}", "--Service:ApiKeys:0:Scopes:0=admin",
         ]);
         await using (app)
         {
@@ -38,7 +39,8 @@ public sealed class SecretTests
 
             recorded.Lines.ShouldContain(line => line.Contains("force-released lock 'a'", StringComparison.Ordinal));
             recorded.Lines.ShouldContain(line => line.Contains("RequestPath:/v1/leases/*", StringComparison.Ordinal));
-            recorded.Lines.ShouldAllBe(line => !line.Contains(granted["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("key-of-mine"));
+            recorded.Lines.ShouldAllBe(
+                line => !line.Contains(granted["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("key-of-mine"));
         }
     }
 

@@ -23,7 +23,13 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
 
         foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused" })
             (await replica.ReadAsync($"redislocking_{counter}_total")).Values.Distinct().ShouldBe([0], counter);
-        foreach (var histogram in new[] { "redislocking_wait_duration_seconds", "redislocking_hold_duration_seconds", "redislocking_call_locks", "http_server_request_duration_seconds" })
+        foreach (var histogram in new[]
+        {
+            "redislocking_wait_duration_seconds",
+            "redislocking_hold_duration_seconds",
+            "redislocking_call_locks",
+            "http_server_request_duration_seconds",
+        })
             (await replica.ReadAsync($"{histogram}_count")).ShouldBeEmpty(histogram);
         (await replica.ReadAsync("redislocking_service_uptime_seconds"))[""].ShouldBeGreaterThan(0);
     }
@@ -50,8 +56,11 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
         await server.KillAsync();
 
         var answers = await Task.WhenAll(
-            replica.Http.PostAsync("/v1/locks/b"), replica.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")), replica.Http.PutAsync(held.Lease));
-        await Eventually.BecomesTrueAsync(async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "a probe has failed too");
+            replica.Http.PostAsync("/v1/locks/b"),
+            replica.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")),
+            replica.Http.PutAsync(held.Lease));
+        await Eventually.BecomesTrueAsync(
+            async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "a probe has failed too");
 
         answers.Select(answer => answer.Status).ShouldAllBe(status => status == HttpStatusCode.ServiceUnavailable);
         await ShouldSumToAsync("=3", Unavailable, replica);

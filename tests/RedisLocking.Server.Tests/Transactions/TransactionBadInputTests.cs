@@ -23,7 +23,9 @@ public sealed class TransactionBadInputTests
     [InlineData("""{"then":[{"op":"increment","key":"a"}]}""", "then[0] must be an operation")]
     [InlineData("""{"then":[{"op":"get","key":"a"},{"op":"get","key":""}]}""", "then[1]: A key must not be empty")]
     [InlineData("""{"then":[{"op":"get","key":"\ud800"}]}""", "The body must be a JSON object")]
-    [InlineData("""{"then":[{"op":"put","key":"a","value":"\ud800"}]}""", "then[0].value is nested deeper than 64 levels, or contains a string with half of a surrogate pair")]
+    [InlineData(
+        """{"then":[{"op":"put","key":"a","value":"\ud800"}]}""",
+        "then[0].value is nested deeper than 64 levels, or contains a string with half of a surrogate pair")]
     [InlineData("""{"then":[{"op":"put","key":"a","value":{"b":1,"b":2}}]}""", "The body must be a JSON object")]
     [InlineData("""{"then":[{"op":"group","key":"{a}"}]}""", "then[0]: A group name must not contain braces")]
     [InlineData("""{"else":[{"op":"transaction","transaction":{"then":[{"op":"get"}]}}]}""", "else[0].transaction.then[0] must be an operation")]
@@ -32,15 +34,27 @@ public sealed class TransactionBadInputTests
     [InlineData("""{"compare":[{"target":"size","key":"a","operator":"equal","operand":1}]}""", "compare[0] must be a comparison")]
     [InlineData("""{"compare":[{"target":"value","key":"a","operator":"=","operand":1}]}""", "compare[0] must be a comparison")]
     [InlineData("""{"compare":[{"target":"value","key":"a","operator":"equal"}]}""", "compare[0] must be a comparison")]
-    [InlineData("""{"compare":[{"target":"value","key":"a","operator":"greater","operand":true}]}""", "compare[0]: The value of 'a' is compared as JSON, which supports only Equal and NotEqual")]
-    [InlineData("""{"compare":[{"target":"value","key":"a","operator":"equal","operand":["\udc00"]}]}""", "compare[0].operand is nested deeper than 64 levels, or contains a string with half of a surrogate pair")]
+    [InlineData(
+        """{"compare":[{"target":"value","key":"a","operator":"greater","operand":true}]}""",
+        "compare[0]: The value of 'a' is compared as JSON, which supports only Equal and NotEqual")]
+    [InlineData(
+        """{"compare":[{"target":"value","key":"a","operator":"equal","operand":["\udc00"]}]}""",
+        "compare[0].operand is nested deeper than 64 levels, or contains a string with half of a surrogate pair")]
     [InlineData("""{"then":[{"op":"next","key":"a","count":0}]}""", "then[0]: count must be 1 or more")]
     [InlineData("""{"then":[{"op":"get","key":"a","count":1}]}""", "then[0] has a count, which only \"next\" can have")]
     [InlineData("""{"compare":[{"target":"version","key":"a","operator":"equal","operand":"1"}]}""", "compare[0] must be a comparison")]
-    [InlineData("""{"compare":[{"target":"version","key":"a","operator":"equal","operand":-1}]}""", "compare[0]: The Version of 'a' must be compared with an integer")]
-    [InlineData("""{"compare":[{"target":"version","key":"a","operator":"equal","operand":1.5}]}""", "compare[0]: The Version of 'a' must be compared with an integer")]
-    [InlineData("""{"compare":[{"target":"value","key":"a","operator":"equal","operand":1e400}]}""", "compare[0]: The value of 'a' must be compared with a finite number")]
-    [InlineData("""{"compare":[{"target":"value","key":"a","operator":"equal","operand":9007199254740993}]}""", "compare[0]: The value of 'a' is compared as a double")]
+    [InlineData(
+        """{"compare":[{"target":"version","key":"a","operator":"equal","operand":-1}]}""",
+        "compare[0]: The Version of 'a' must be compared with an integer")]
+    [InlineData(
+        """{"compare":[{"target":"version","key":"a","operator":"equal","operand":1.5}]}""",
+        "compare[0]: The Version of 'a' must be compared with an integer")]
+    [InlineData(
+        """{"compare":[{"target":"value","key":"a","operator":"equal","operand":1e400}]}""",
+        "compare[0]: The value of 'a' must be compared with a finite number")]
+    [InlineData(
+        """{"compare":[{"target":"value","key":"a","operator":"equal","operand":9007199254740993}]}""",
+        "compare[0]: The value of 'a' is compared as a double")]
     [InlineData("""{"compare":[{"target":"value","key":"a","operator":"equal","operand":"\udc00"}]}""", "compare[0].operand has half of a surrogate pair")]
     public async Task A_transaction_that_is_none_is_told_what_is_allowed_and_where(string body, string expected)
     {
@@ -90,10 +104,12 @@ public sealed class TransactionBadInputTests
         await using var service = await TestService.StartAsync();
         var text = new string('a', bytes - 2);
 
-        (await PostAsync(service, Then(Enumerable.Range(0, values).Select(key => $$"""{"op":"put","key":"{{key}}","value":"{{text}}"}""")))).Status.ShouldBe(expected);
+        (await PostAsync(service, Then(Enumerable.Range(0, values).Select(key => $$"""{"op":"put","key":"{{key}}","value":"{{text}}"}""")))).Status
+            .ShouldBe(expected);
     }
 
     private static string Then(IEnumerable<string> operations) => $$"""{"then":[{{string.Join(',', operations)}}]}""";
 
-    private static Task<Answer> PostAsync(TestService service, string body) => service.Http.PostAsync("/v1/kv", new StringContent(body, Encoding.UTF8, "application/json"), ("Expect", "100-continue"));
+    private static Task<Answer> PostAsync(TestService service, string body) =>
+        service.Http.PostAsync("/v1/kv", new StringContent(body, Encoding.UTF8, "application/json"), ("Expect", "100-continue"));
 }

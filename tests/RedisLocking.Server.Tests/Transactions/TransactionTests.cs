@@ -32,8 +32,11 @@ public sealed class TransactionTests(RedisServerFixture redis)
         sold.Status.ShouldBe(HttpStatusCode.OK);
         sold["succeeded"].ShouldBe("True");
         var revision = sold.Json.GetProperty("revision").GetInt64();
-        Results(sold)[0].ToString().ShouldBe($$$"""{"op":"put","key":"sale:42","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""");
-        Results(sold)[2].ToString().ShouldBe($$$"""{"op":"get","key":"sale:42","entry":{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}}""");
+        Results(sold)[0].ToString()
+            .ShouldBe($$$"""{"op":"put","key":"sale:42","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""");
+        Results(sold)[2].ToString()
+            .ShouldBe(
+                $$$"""{"op":"get","key":"sale:42","entry":{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}}""");
 
         var refused = await service.Http.PostAsync("/v1/kv", sale);
         refused["succeeded"].ShouldBe("False");
@@ -129,13 +132,15 @@ public sealed class TransactionTests(RedisServerFixture redis)
     public async Task Two_hash_slots_of_a_Cluster_are_refused_with_the_two_keys()
     {
         await using var cluster = await RedisCluster.StartAsync();
-        await using var service = await TestService.StartAsync($"Redis:ConnectionString={cluster.ConnectionString}", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30");
+        await using var service = await TestService.StartAsync(
+            $"Redis:ConnectionString={cluster.ConnectionString}", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30");
 
         var apart = await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" }, new { op = "get", key = "b" } } });
         apart.Status.ShouldBe(HttpStatusCode.BadRequest);
         apart["detail"].ShouldContain("'a' and 'b' are in different hash slots");
 
-        (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "{a}1", value = 1 }, new { op = "put", key = "{a}2", value = 2 } } })).Status.ShouldBe(HttpStatusCode.OK);
+        var sameSlot = new[] { new { op = "put", key = "{a}1", value = 1 }, new { op = "put", key = "{a}2", value = 2 } };
+        (await service.Http.PostAsync("/v1/kv", new { then = sameSlot })).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PostAsync("/v1/sequences/b"))["first"].ShouldBe("1");
     }
 

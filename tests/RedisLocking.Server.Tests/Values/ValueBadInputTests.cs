@@ -91,7 +91,8 @@ public sealed class ValueBadInputTests
         await using var service = await TestService.StartAsync();
         var body = $"\"{new string('a', bytes - 2)}\"";
 
-        (await service.Http.PutAsync("/v1/kv/a", new StringContent(body, Encoding.UTF8, "application/json"), ("If-None-Match", "*"), ("Expect", "100-continue"))).Status.ShouldBe(expected);
+        var content = new StringContent(body, Encoding.UTF8, "application/json");
+        (await service.Http.PutAsync("/v1/kv/a", content, ("If-None-Match", "*"), ("Expect", "100-continue"))).Status.ShouldBe(expected);
     }
 
     [Fact]
@@ -99,7 +100,8 @@ public sealed class ValueBadInputTests
     {
         await using var service = await TestService.StartAsync();
 
-        (await service.Http.PutAsync("/v1/kv/a", new StringContent("1", Encoding.UTF8, "text/plain"), ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.UnsupportedMediaType);
+        (await service.Http.PutAsync("/v1/kv/a", new StringContent("1", Encoding.UTF8, "text/plain"), ("If-None-Match", "*"))).Status
+            .ShouldBe(HttpStatusCode.UnsupportedMediaType);
         var none = await service.Http.PutAsync("/v1/kv/", 1, ("If-None-Match", "*"));
         none.Status.ShouldBe(HttpStatusCode.BadRequest);
         none["detail"].ShouldContain("The path does not end with a valid key");

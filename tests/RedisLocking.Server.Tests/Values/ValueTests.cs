@@ -47,7 +47,11 @@ public sealed class ValueTests(RedisServerFixture redis)
         (await http.DeleteAsync("/v1/kv/settings", ("If-Match", changed.Headers["ETag"]))).Status.ShouldBe(HttpStatusCode.NoContent);
         var gone = await http.GetAsync("/v1/kv/settings");
         (gone.Status, gone.Problem).ShouldBe((HttpStatusCode.NotFound, "not-found"));
-        foreach (var missing in new[] { await http.PutAsync("/v1/kv/settings", 1, ("If-Match", "*")), await http.DeleteAsync("/v1/kv/settings", ("If-Match", "*")) })
+        foreach (var missing in new[]
+        {
+            await http.PutAsync("/v1/kv/settings", 1, ("If-Match", "*")),
+            await http.DeleteAsync("/v1/kv/settings", ("If-Match", "*")),
+        })
         {
             (missing.Status, missing["version"]).ShouldBe((HttpStatusCode.PreconditionFailed, "0"));
             missing.Headers.ContainsKey("ETag").ShouldBeFalse();
@@ -66,7 +70,8 @@ public sealed class ValueTests(RedisServerFixture redis)
             for (var added = 0; added < 10;)
             {
                 var read = await service.Http.GetAsync("/v1/kv/counter");
-                var written = await service.Http.PutAsync("/v1/kv/counter", int.Parse(read.Text, CultureInfo.InvariantCulture) + 1, ("If-Match", read.Headers["ETag"]));
+                var written = await service.Http.PutAsync(
+                    "/v1/kv/counter", int.Parse(read.Text, CultureInfo.InvariantCulture) + 1, ("If-Match", read.Headers["ETag"]));
                 if (written.Status == HttpStatusCode.NoContent)
                     added++;
                 else
@@ -114,7 +119,8 @@ public sealed class ValueTests(RedisServerFixture redis)
     {
         var prefix = $"{Guid.NewGuid():N}";
         await using var service = await TestService.StartAsync(redis.Server, $"Store:KeyPrefix={prefix}");
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TimeSpan.FromSeconds(30) });
         var entry = await store.PutAsync("{order:42}:state", "new");
         await store.Sequence("invoice").NextAsync(3);
 

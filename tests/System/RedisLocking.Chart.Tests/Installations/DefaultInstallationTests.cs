@@ -20,7 +20,8 @@ public sealed class DefaultInstallationTests(ChartTools tools)
             ],
             ignoreOrder: true);
         chart.The("Deployment", "locks-redis-locking").Spec!["replicas"]!.GetValue<int>().ShouldBe(2);
-        chart.The("StatefulSet", "locks-redis-locking-redis").Spec!["volumeClaimTemplates"].Items().Single()["spec"]!["resources"]!["requests"].Text("storage").ShouldBe("1Gi");
+        chart.The("StatefulSet", "locks-redis-locking-redis").Spec!["volumeClaimTemplates"].Items().Single()["spec"]!["resources"]!["requests"].Text("storage")
+            .ShouldBe("1Gi");
         chart.The("ConfigMap", "locks-redis-locking-redis").Data["redis.conf"].Split('\n').Where(line => !line.StartsWith('#')).ShouldBe(
             [
                 "port 6379", "dir /data", "save \"\"", "appendonly yes", "appendfsync everysec", "maxmemory 192mb", "maxmemory-policy noeviction",
@@ -71,7 +72,8 @@ public sealed class DefaultInstallationTests(ChartTools tools)
 
     [Fact]
     public async Task One_memory_is_gone_before_the_next_begins() =>
-        (await tools.RenderAsync(Installation.All["memory"].Values)).The("Deployment", "locks-redis-locking").Spec!["strategy"].Text("type").ShouldBe("Recreate");
+        (await tools.RenderAsync(Installation.All["memory"].Values)).The("Deployment", "locks-redis-locking").Spec!["strategy"].Text("type")
+            .ShouldBe("Recreate");
 
     [Fact]
     public async Task The_pods_get_the_hashes_of_the_keys_alone() =>

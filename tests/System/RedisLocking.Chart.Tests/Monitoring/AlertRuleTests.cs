@@ -43,12 +43,14 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [Fact]
     public async Task Values_set_thresholds_add_labels_and_leave_alerts_out()
     {
-        var rules = await RenderAsync("ruleLabels: { team: shop, severity: page }, disabled: [RedisLockingRedisFull], thresholds: { waitingRequests: 2000000 }");
+        var rules = await RenderAsync(
+            "ruleLabels: { team: shop, severity: page }, disabled: [RedisLockingRedisFull], thresholds: { waitingRequests: 2000000 }");
 
         rules.ShouldNotContainKey("RedisLockingRedisFull");
         rules["RedisLockingLongQueues"].Text("expr")!.ShouldContain(" > 2000000\n");
         foreach (var rule in rules.Values)
-            Labels.Read(rule["labels"]).Select(label => $"{label.Key}={label.Value}").ShouldBe(["installation=locks-redis-locking", "namespace=shop", "severity=page", "team=shop"], ignoreOrder: true);
+            Labels.Read(rule["labels"]).Select(label => $"{label.Key}={label.Value}")
+                .ShouldBe(["installation=locks-redis-locking", "namespace=shop", "severity=page", "team=shop"], ignoreOrder: true);
     }
 
     [Fact]
@@ -56,7 +58,8 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     {
         var forOperator = AlertRules.FileOf(await tools.RenderAsync(Values("")));
 
-        var file = AlertRules.FileOf(await tools.RenderAsync(Values("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
+        var file = AlertRules.FileOf(
+            await tools.RenderAsync(Values("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
 
         var json = new SerializerBuilder().JsonCompatible().Build().Serialize(new Deserializer().Deserialize<object>(file));
         JsonNode.DeepEquals(JsonNode.Parse(json), JsonNode.Parse(forOperator)).ShouldBeTrue(file);
@@ -65,7 +68,9 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [Theory]
     [InlineData("metrics: { enabled: false, alerts: { enabled: true } }", "needs metrics.enabled=true")]
     [InlineData("metrics: { alerts: { enabled: true, selector: job=locks } }", "must be label matchers of Prometheus, such as job=\"locks\"")]
-    [InlineData("metrics: { alerts: { enabled: true, disabled: [LongQueues] } }", "'LongQueues', which is not an alert. The alerts are RedisLockingLeasesLost, ")]
+    [InlineData(
+        "metrics: { alerts: { enabled: true, disabled: [LongQueues] } }",
+        "'LongQueues', which is not an alert. The alerts are RedisLockingLeasesLost, ")]
     public async Task Values_with_which_no_alert_would_work_as_meant_are_refused(string values, string expected) =>
         (await tools.TryRenderAsync(values)).Errors.ShouldContain(expected);
 

@@ -107,7 +107,9 @@ public sealed class DashboardTests(ChartTools tools)
 
         var page = "";
         await Eventually.BecomesTrueAsync(
-            async () => (page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"))).Contains("redis_memory_used", StringComparison.Ordinal), "the service has measured the memory of Redis");
+            async () => (page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics")))
+                .Contains("redis_memory_used", StringComparison.Ordinal),
+            "the service has measured the memory of Redis");
         return page;
     }
 

@@ -112,7 +112,8 @@ internal static class Incidents
         async Task WaitAsync(int number)
         {
             while (true)
-                (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: leaving.Token)).Status.ShouldBe(HttpStatusCode.Conflict);
+                (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: leaving.Token)).Status
+                    .ShouldBe(HttpStatusCode.Conflict);
         }
     }
 

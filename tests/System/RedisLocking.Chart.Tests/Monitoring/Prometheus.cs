@@ -38,7 +38,9 @@ internal sealed partial class Prometheus : IAsyncDisposable
 
     public async Task AddRulesAsync(string name, string rules)
     {
-        var faster = Minutes().Replace(rules, minutes => $"{int.Parse(minutes.Groups["count"].Value, provider: null) * SecondsPerMinute}{(minutes.Value.EndsWith('m') ? "s" : "")}");
+        var faster = Minutes().Replace(
+            rules,
+            minutes => $"{int.Parse(minutes.Groups["count"].Value, provider: null) * SecondsPerMinute}{(minutes.Value.EndsWith('m') ? "s" : "")}");
         await _reloading.WaitAsync();
         try
         {
@@ -62,7 +64,8 @@ internal sealed partial class Prometheus : IAsyncDisposable
     }
 
     /// <summary>Returns the series of an expression, each with <c>metric</c> and <c>value</c> properties.</summary>
-    public async Task<List<JsonNode>> QueryAsync(string expression) => [.. (await GetAsync($"query?query={Uri.EscapeDataString(expression)}"))["result"].Items()];
+    public async Task<List<JsonNode>> QueryAsync(string expression) =>
+        [.. (await GetAsync($"query?query={Uri.EscapeDataString(expression)}"))["result"].Items()];
 
     public async Task UntilAsync(string expression)
     {

@@ -45,18 +45,25 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     /// <summary>Starts a service instance and waits until it's ready. As in a cluster, scraping can start before that.</summary>
     public async Task StartServerAsync(bool isScraped = true)
     {
-        var (port, metricsPort) = (LoopbackPort.Pick(), LoopbackPort.Pick());
-        var environment = ContainerEnvironment.Read(chart, PodTemplate.Of(chart.Of("Deployment").Single())!.Containers.Single(), new Dictionary<string, string>());
-        (environment["ASPNETCORE_HTTP_PORTS"], environment["Metrics__Port"]) = ($"{port}", $"{metricsPort}");
+        var port = LoopbackPort.Pick();
+        var metricsPort = LoopbackPort.Pick();
+        var environment = ContainerEnvironment.Read(
+            chart, PodTemplate.Of(chart.Of("Deployment").Single())!.Containers.Single(), new Dictionary<string, string>());
+        environment["ASPNETCORE_HTTP_PORTS"] = $"{port}";
+        environment["Metrics__Port"] = $"{metricsPort}";
         var process = ServerProcess.Start(
             Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName,
             ["env", .. environment.Select(variable => $"{variable.Key}={variable.Value.Replace("/etc/redis-locking", _folder)}"), "dotnet", Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll")]);
         _pods.Add(new Pod(process, port, metricsPort));
         if (isScraped)
             Scrape();
-        await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Application started", StringComparison.Ordinal), "the server has started", TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(
+            () => process.HasExited || process.Log.Contains("Application started", StringComparison.Ordinal),
+            "the server has started",
+            TimeSpan.FromMinutes(2));
         process.HasExited.ShouldBeFalse(process.Log);
-        await Eventually.BecomesTrueAsync(async () => (await SendAsync(HttpMethod.Get, "/readyz", server: ^1)).Status == HttpStatusCode.OK, "the server is ready");
+        await Eventually.BecomesTrueAsync(
+            async () => (await SendAsync(HttpMethod.Get, "/readyz", server: ^1)).Status == HttpStatusCode.OK, "the server is ready");
     }
 
     /// <summary>Stops the oldest service instance with SIGTERM.</summary>
@@ -70,15 +77,20 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         Scrape();
     }
 
-    public async Task<(HttpStatusCode Status, string? Location)> SendAsync(HttpMethod method, string path, object? body = null, Index server = default, CancellationToken cancellationToken = default)
+    public async Task<(HttpStatusCode Status, string? Location)> SendAsync(
+        HttpMethod method, string path, object? body = null, Index server = default, CancellationToken cancellationToken = default)
     {
-        using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{_pods[server].Port}{path}") { Content = body is null ? null : JsonContent.Create(body) };
+        using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{_pods[server].Port}{path}")
+        {
+            Content = body is null ? null : JsonContent.Create(body),
+        };
         request.Headers.Authorization = new("Bearer", Keys["admin-key"]);
         using var answer = await _http.SendAsync(request, cancellationToken);
         return (answer.StatusCode, answer.Headers.Location?.OriginalString);
     }
 
-    public Task UntilLoggedAsync(string text) => Eventually.BecomesTrueAsync(() => _pods.Exists(pod => pod.Process.Log.Contains(text, StringComparison.Ordinal)), $"a server has logged '{text}'");
+    public Task UntilLoggedAsync(string text) =>
+        Eventually.BecomesTrueAsync(() => _pods.Exists(pod => pod.Process.Log.Contains(text, StringComparison.Ordinal)), $"a server has logged '{text}'");
 
     public Task UntilScrapedAsync() => prometheus.UntilAsync($"count(redislocking_service_redis_up{{job='{Job}'}}) == {_pods.Count}");
 
@@ -91,14 +103,17 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsIt)["annotations"].Text("summary")!;
 
         bool IsIt(JsonNode one) => one["labels"] is var labels
-            && labels.Text("installation") == $"{release}-redis-locking" && labels.Text("alertname") == $"RedisLocking{alert}" && (labels.Text("redislocking_reason") ?? "") == reason;
+            && labels.Text("installation") == $"{release}-redis-locking"
+            && labels.Text("alertname") == $"RedisLocking{alert}"
+            && (labels.Text("redislocking_reason") ?? "") == reason;
     }
 
     public Task UntilResolvedAsync(string alert) => prometheus.UntilAsync($"absent(ALERTS{{{Alerts}, alertname='RedisLocking{alert}'}})");
 
     /// <summary>Returns the names of all alerts that have fired, without the <c>RedisLocking</c> prefix.</summary>
     public async Task<IEnumerable<string>> FiredAsync() =>
-        (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{Alerts}}}[1h]))")).Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
+        (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{Alerts}}}[1h]))"))
+            .Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
 
     public async ValueTask DisposeAsync()
     {

@@ -62,7 +62,9 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
 
     private async Task<bool> AnswersAsync(Container container, string password)
     {
-        var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items().Select(part => part.ToString().Replace("redis-cli", $"redis-cli -s {Socket}")).ToList();
+        var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
+            .Select(part => part.ToString().Replace("redis-cli", $"redis-cli -s {Socket}"))
+            .ToList();
         return (await tools.Image.RunAsync(probe, new Dictionary<string, string> { [Variable(container)] = password })).ExitCode == 0;
     }
 

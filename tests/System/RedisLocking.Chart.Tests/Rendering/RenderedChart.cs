@@ -15,5 +15,6 @@ internal sealed record RenderedChart(IReadOnlyList<KubeObject> Objects, IReadOnl
 
     public PodTemplate PodOf(string kind, string name) => PodTemplate.Of(The(kind, name))!;
 
-    public IEnumerable<PodTemplate> Selected(IReadOnlyDictionary<string, string> selector) => Pods.Where(pod => pod.LabelsOfEachPod.Any(labels => Labels.Match(selector, labels)));
+    public IEnumerable<PodTemplate> Selected(IReadOnlyDictionary<string, string> selector) =>
+        Pods.Where(pod => pod.LabelsOfEachPod.Any(labels => Labels.Match(selector, labels)));
 }

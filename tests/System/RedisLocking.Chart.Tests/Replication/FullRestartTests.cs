@@ -38,7 +38,9 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
         await StartPodsAsync();
 
         await UntilLoggedAsync(Pods[0].Redis, "redis-cli config set replica-priority 100");
-        await UntilAsync(() => Task.FromResult(Pods.Any(pod => pod.Sentinel.Log.Contains("-failover-abort-no-good-slave", StringComparison.Ordinal))), "no replica is promoted");
+        await UntilAsync(
+            () => Task.FromResult(Pods.Any(pod => pod.Sentinel.Log.Contains("-failover-abort-no-good-slave", StringComparison.Ordinal))),
+            "no replica is promoted");
         (await Pods[0].IsReadyAsync()).ShouldBeFalse();
         await Pods[2].AskAsync("config", "set", "replica-priority", "100");
         await ShouldStartAsReplicaAsync(Pods[0]);

@@ -28,7 +28,9 @@ internal sealed partial class LoopbackNetwork
 
     /// <summary>Replaces the names and ports in a connection string.</summary>
     public string Resolve(string text) =>
-        WithPorts(Addresses.Index().Aggregate(text, (resolved, member) => resolved.Replace($"{Name}-node-{member.Index}:", $"{member.Item}:")).Replace($"{Name}:", $"{Addresses[0]}:"));
+        WithPorts(
+            Addresses.Index().Aggregate(text, (resolved, member) => resolved.Replace($"{Name}-node-{member.Index}:", $"{member.Item}:"))
+                .Replace($"{Name}:", $"{Addresses[0]}:"));
 
     [GeneratedRegex(@"\b2?6379\b")]
     private static partial Regex Port();

@@ -36,7 +36,9 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         foreach (var directory in new[] { Volume, Files, Path.Combine(folder, "memory") })
             Directory.CreateDirectory(directory);
         foreach (var (name, text) in chart.The("ConfigMap", LoopbackNetwork.Name).Data)
-            await File.WriteAllTextAsync(Path.Combine(Files, name), Localize(edit?.Invoke(text) ?? text) + (name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : ""));
+            await File.WriteAllTextAsync(
+                Path.Combine(Files, name),
+                Localize(edit?.Invoke(text) ?? text) + (name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : ""));
         await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.Getent) ?? network.Getent);
         (await Command.RunAsync("install", [Path.Combine(Files, "getent.sh"), Path.Combine(Files, "getent")])).ExitCode.ShouldBe(0);
 
@@ -83,7 +85,8 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 
     public async Task<bool> ReportsAsync(string line) => (await AskAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
 
-    public async Task<string> AskAsync(params string[] command) => (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.RedisPort}", .. command])).Output;
+    public async Task<string> AskAsync(params string[] command) =>
+        (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.RedisPort}", .. command])).Output;
 
     public async Task<string> AskSentinelAsync(params string[] command) =>
         (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.SentinelPort}", "sentinel", .. command])).Output;

@@ -85,7 +85,9 @@ public abstract class RunningChart : IAsyncLifetime
     {
         // On a busy machine, pod 0 can start so late that the Sentinels fail over. Use a long failure timeout until it's running.
         const string DownAfter = "down-after-milliseconds";
-        var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data.SelectMany(file => file.Value.Split('\n')).Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
+        var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data
+            .SelectMany(file => file.Value.Split('\n'))
+            .Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
         await StartPodsAsync(text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"));
         await StartServiceAsync(Replicated);
         await UntilReadyAsync(Pods);

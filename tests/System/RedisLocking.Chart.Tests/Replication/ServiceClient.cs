@@ -41,7 +41,11 @@ internal sealed class ServiceClient : IDisposable
         (await RepeatAsync(async () =>
         {
             key = $"value-{++_names}";
-            using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(Service, $"v1/kv/{key}")) { Content = JsonContent.Create(key), Headers = { { "If-None-Match", "*" } } };
+            using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(Service, $"v1/kv/{key}"))
+            {
+                Content = JsonContent.Create(key),
+                Headers = { { "If-None-Match", "*" } },
+            };
             using var answer = await _http.SendAsync(request);
             return answer.StatusCode;
         })).ShouldBe(HttpStatusCode.Created);
@@ -67,7 +71,8 @@ internal sealed class ServiceClient : IDisposable
     private static async Task<HttpStatusCode> RepeatAsync(Func<Task<HttpStatusCode>> request)
     {
         var status = default(HttpStatusCode);
-        await Eventually.BecomesTrueAsync(async () => (status = await request()) != HttpStatusCode.ServiceUnavailable, "the service reaches a primary", RunningChart.Patience);
+        await Eventually.BecomesTrueAsync(
+            async () => (status = await request()) != HttpStatusCode.ServiceUnavailable, "the service reaches a primary", RunningChart.Patience);
         return status;
     }
 

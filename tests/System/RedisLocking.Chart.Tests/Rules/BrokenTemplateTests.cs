@@ -10,16 +10,46 @@ public sealed class BrokenTemplateTests(ChartTools tools)
     public static TheoryData<string, string, string, string> Mistakes => new()
     {
         // The most important errors.
-        { "server/service.yaml", "  selector:\n    {{- include \"redis-locking.selectorLabels\" $component | nindent 4 }}", "  selector: { app.kubernetes.io/component: sever }", "Service locks-redis-locking selects 0 kinds of pods" },
-        { "server/deployment.yaml", "          imagePullPolicy:", "          imagePolicy:", "must NOT have additional properties {\"additionalProperty\":\"imagePolicy\"}" },
-        { "redis/stateful-set.yaml", "        - name: run\n          emptyDir:", "        - name: ran\n          emptyDir:", "mounts the volume run, which does not exist" },
+        {
+            "server/service.yaml",
+            "  selector:\n    {{- include \"redis-locking.selectorLabels\" $component | nindent 4 }}",
+            "  selector: { app.kubernetes.io/component: sever }",
+            "Service locks-redis-locking selects 0 kinds of pods"
+        },
+        {
+            "server/deployment.yaml",
+            "          imagePullPolicy:",
+            "          imagePolicy:",
+            "must NOT have additional properties {\"additionalProperty\":\"imagePolicy\"}"
+        },
+        {
+            "redis/stateful-set.yaml",
+            "        - name: run\n          emptyDir:",
+            "        - name: ran\n          emptyDir:",
+            "mounts the volume run, which does not exist"
+        },
         { "server/deployment.yaml", "path: /readyz", "path: /ready", "requests /ready, which the service does not serve" },
-        { "redis/_connection.tpl", "default (include \"redis-locking.redis.fullname\" .)", "default \"redis-secret\"", "asks for the Secret and key redis-secret/redis-password, which does not exist" },
+        {
+            "redis/_connection.tpl",
+            "default (include \"redis-locking.redis.fullname\" .)",
+            "default \"redis-secret\"",
+            "asks for the Secret and key redis-secret/redis-password, which does not exist"
+        },
 
         // One error for each remaining rule.
         { "server/deployment.yaml", "  replicas: {{ .Values.replicas }}", "  replicas: 1.5", "must be integer" },
-        { "server/deployment.yaml", "              containerPort: 8080", "              containerPort: \"8080\"", "/spec/template/spec/containers/0/ports/0/containerPort must be number" },
-        { "server/deployment.yaml", "    matchLabels:\n      {{- include \"redis-locking.selectorLabels\" $component | nindent 6 }}\n  template", "    matchLabels:\n      app.kubernetes.io/version: x\n  template", "Deployment locks-redis-locking does not select its own pods" },
+        {
+            "server/deployment.yaml",
+            "              containerPort: 8080",
+            "              containerPort: \"8080\"",
+            "/spec/template/spec/containers/0/ports/0/containerPort must be number"
+        },
+        {
+            "server/deployment.yaml",
+            "    matchLabels:\n      {{- include \"redis-locking.selectorLabels\" $component | nindent 6 }}\n  template",
+            "    matchLabels:\n      app.kubernetes.io/version: x\n  template",
+            "Deployment locks-redis-locking does not select its own pods"
+        },
         { "redis/service.yaml", "targetPort: redis", "targetPort: 6380", "Service locks-redis-locking-redis sends to port 6380" },
         { "redis/stateful-set.yaml", "serviceName: {{ $name }}", "serviceName: redis", "StatefulSet locks-redis-locking-redis has no Service redis" },
         { "redis/configuration.yaml", "  name: {{ include \"redis-locking.redis.fullname\" . }}", "  name: redis", "mounts the ConfigMap locks-redis-locking-redis, which does not exist" },
@@ -27,9 +57,24 @@ public sealed class BrokenTemplateTests(ChartTools tools)
             "_egress.tpl", "include \"redis-locking.redis.ports\" . | fromJsonArray", "list 6380",
             "the pod of Deployment locks-redis-locking may not reach the pod of StatefulSet locks-redis-locking-redis"
         },
-        { "redis/network-policy.yaml", "[Ingress, Egress]", "[Ingress]", "no NetworkPolicy says both who may reach the pod of StatefulSet locks-redis-locking-redis" },
-        { "_names.tpl", "readOnlyRootFilesystem: true", "readOnlyRootFilesystem: false", "violated rule: server in the pod of Deployment locks-redis-locking has a root folder that is read only" },
-        { "redis/_connection.tpl", "password=$(REDIS_PASSWORD)\" (include", "password=$(REDIS_SECRET)\" (include", "expands REDIS_SECRET, which is not set above it" },
+        {
+            "redis/network-policy.yaml",
+            "[Ingress, Egress]",
+            "[Ingress]",
+            "no NetworkPolicy says both who may reach the pod of StatefulSet locks-redis-locking-redis"
+        },
+        {
+            "_names.tpl",
+            "readOnlyRootFilesystem: true",
+            "readOnlyRootFilesystem: false",
+            "violated rule: server in the pod of Deployment locks-redis-locking has a root folder that is read only"
+        },
+        {
+            "redis/_connection.tpl",
+            "password=$(REDIS_PASSWORD)\" (include",
+            "password=$(REDIS_SECRET)\" (include",
+            "expands REDIS_SECRET, which is not set above it"
+        },
     };
 
     [Theory]

@@ -13,7 +13,8 @@ internal static partial class EnvironmentRules
         var above = new HashSet<string>();
         foreach (var variable in container.Environment)
         {
-            var (name, value) = (variable.Text("name")!, variable.Text("value") ?? "");
+            var name = variable.Text("name")!;
+            var value = variable.Text("value") ?? "";
             foreach (var expanded in Expansion().Matches(value).Select(match => match.Groups[1].Value).Where(expanded => !above.Contains(expanded)))
                 yield return $"{name} of {container} expands {expanded}, which is not set above it";
             if (PlainPassword().IsMatch(value))

@@ -27,14 +27,16 @@ internal static class SecretRules
         from other in chart.Objects
         where other.Kind != "Secret"
         let text = other.Json.ToJsonString()
-        where text.Contains(entry.Value, StringComparison.Ordinal) || text.Contains(Convert.ToBase64String(Encoding.UTF8.GetBytes(entry.Value)), StringComparison.Ordinal)
+        where text.Contains(entry.Value, StringComparison.Ordinal)
+            || text.Contains(Convert.ToBase64String(Encoding.UTF8.GetBytes(entry.Value)), StringComparison.Ordinal)
         select $"{other} tells {entry.Key} of {secret}";
 
     private static IEnumerable<(PodTemplate Pod, string Key)> References(RenderedChart chart)
     {
         foreach (var pod in chart.Pods)
         {
-            foreach (var reference in pod.Containers.SelectMany(container => container.Environment).Select(variable => variable["valueFrom"]?["secretKeyRef"]).OfType<JsonNode>())
+            var variables = pod.Containers.SelectMany(container => container.Environment);
+            foreach (var reference in variables.Select(variable => variable["valueFrom"]?["secretKeyRef"]).OfType<JsonNode>())
                 yield return (pod, $"{reference.Text("name")}/{reference.Text("key")}");
             foreach (var secret in pod.Volumes.Select(volume => volume["secret"]).OfType<JsonNode>())
             {

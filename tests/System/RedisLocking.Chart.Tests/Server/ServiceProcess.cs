@@ -71,7 +71,8 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
     }
 
     // The service would block if its output pipes filled up.
-    private Task DrainAsync() => Task.WhenAll(_process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), _process.StandardError.BaseStream.CopyToAsync(Stream.Null));
+    private Task DrainAsync() =>
+        Task.WhenAll(_process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), _process.StandardError.BaseStream.CopyToAsync(Stream.Null));
 
     [GeneratedRegex(@"Now listening on: http://\S+:(\d+)")]
     private static partial Regex ListeningOn();

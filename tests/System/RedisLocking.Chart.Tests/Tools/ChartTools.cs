@@ -45,7 +45,8 @@ public sealed class ChartTools : IAsyncLifetime
     internal async Task<CommandResult> TryRenderAsync(string values, string? chart = null, string release = "locks") =>
         await HelmAsync(["template", release, chart ?? RepositoryFolder.Chart, "--namespace", "shop", "--values", await FileAsync(values)]);
 
-    internal async Task<RenderedChart> RenderAsync(string values = "", string? chart = null, string release = "locks") => await ReadAsync(await TryRenderAsync(values, chart, release));
+    internal async Task<RenderedChart> RenderAsync(string values = "", string? chart = null, string release = "locks") =>
+        await ReadAsync(await TryRenderAsync(values, chart, release));
 
     /// <summary>Renders the chart as <c>helm upgrade</c> would in a cluster where it's installed.</summary>
     internal async Task<RenderedChart> RenderUpgradeAsync(string values, string kubeconfig, string release = "locks") => await ReadAsync(await HelmAsync(

@@ -24,7 +24,9 @@ internal sealed class ClusterStandIn : IAsyncDisposable
     private ClusterStandIn(WebApplication application, RenderedChart installed)
     {
         _application = application;
-        _objects = installed.Of("Secret").Concat(installed.Of("Service")).ToDictionary(one => $"api/v1/namespaces/shop/{one.Kind.ToLowerInvariant()}s/{one.Name}", one => one.Json);
+        _objects = installed.Of("Secret")
+            .Concat(installed.Of("Service"))
+            .ToDictionary(one => $"api/v1/namespaces/shop/{one.Kind.ToLowerInvariant()}s/{one.Name}", one => one.Json);
     }
 
     /// <summary>Gets the path of a kubeconfig file for this cluster.</summary>

@@ -11,7 +11,8 @@ public sealed class ValuesSchemaTests
         "$.properties.global",
         "$.$defs.volume",
         .. new[] { "nodeAffinity", "podAffinity", "podAntiAffinity" }.Select(name => $"$.$defs.affinity.properties.{name}"),
-        .. new[] { "secretKeyRef", "configMapKeyRef", "fieldRef", "resourceFieldRef" }.Select(name => $"$.$defs.environmentVariable.properties.valueFrom.properties.{name}"),
+        .. new[] { "secretKeyRef", "configMapKeyRef", "fieldRef", "resourceFieldRef" }.Select(
+            name => $"$.$defs.environmentVariable.properties.valueFrom.properties.{name}"),
     ];
 
     private static readonly JsonObject Schema = JsonNode.Parse(File.ReadAllText(RepositoryFolder.InChart("values.schema.json")))!.AsObject();
@@ -25,7 +26,8 @@ public sealed class ValuesSchemaTests
     public void Every_definition_is_used()
     {
         var text = Schema.ToJsonString();
-        Schema["$defs"]!.AsObject().Select(definition => definition.Key).Where(name => !text.Contains($"\"#/$defs/{name}\"", StringComparison.Ordinal)).ShouldBeEmpty();
+        Schema["$defs"]!.AsObject().Select(definition => definition.Key).Where(name => !text.Contains($"\"#/$defs/{name}\"", StringComparison.Ordinal))
+            .ShouldBeEmpty();
     }
 
     private static IEnumerable<(string Path, JsonObject Schema)> Maps(JsonNode? node, string path) => node switch

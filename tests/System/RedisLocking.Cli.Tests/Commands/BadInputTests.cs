@@ -11,7 +11,9 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "run needs a command after --", "run", "--key", "k", "--")]
     [InlineData(64, "'--key' is required", "run", "--", "true")]
     [InlineData(64, "must not be empty", "run", "--key", "", "--", "true")]
-    [InlineData(64, "--wait takes a number and a unit, such as 250ms, 30s, 5m or 24h; '10' is not a duration", "run", "--key", "k", "--wait", "10", "--", "true")]
+    [InlineData(
+        64, "--wait takes a number and a unit, such as 250ms, 30s, 5m or 24h; '10' is not a duration", "run", "--key", "k", "--wait", "10",
+        "--", "true")]
     [InlineData(64, "--ttl is 100ms to 24h; '25h' is not", "run", "--key", "k", "--ttl", "25h", "--", "true")]
     [InlineData(64, "--grace must be at most half of the TTL, 15s of 30s, but is '16s'", "run", "--key", "k", "--grace", "16s", "--", "true")]
     [InlineData(64, "--permits must be from 1 to 1,000,000, but is 0", "run", "--key", "k", "--permits", "0", "--", "true")]
@@ -42,7 +44,12 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "--api-key is for a lock service", "list", "--redis", "a", "--api-key", "b")]
     [InlineData(64, "--prefix is for a Redis", "list", "--server", "http://b", "--prefix", "p")]
     [InlineData(64, "--password-file is for a Redis", "list", "--server", "http://127.0.0.1:1", "--password-file", "p")]
-    [InlineData(64, "--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: the file 'no-such-file' does not exist", "list", "--password-file", "no-such-file")]
+    [InlineData(
+        64,
+        "--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: the file 'no-such-file' does not exist",
+        "list",
+        "--password-file",
+        "no-such-file")]
     [InlineData(64, "doctor is for a Redis server", "doctor", "--server", "http://127.0.0.1:1")]
     [InlineData(64, "--store-prefix must have 1 to 103 characters", "doctor", "--store-prefix", "{a}")]
     [InlineData(64, "--interval must be 50ms or more", "watch", "--interval", "1ms")]

@@ -21,7 +21,8 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
     {
         var script = (await Redislock.RunAsync(redis.Server, "completions", "bash")).Output;
         var words = string.Join(' ', line.Split(' ').Select(word => $"'{word}'"));
-        var bash = Process.Start(new ProcessStartInfo("bash", ["--norc", "-c", $"{script}\nCOMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _redislock; printf '%s\\n' \"${{COMPREPLY[@]}}\""]) { RedirectStandardOutput = true })!;
+        var command = $"{script}\nCOMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _redislock; printf '%s\\n' \"${{COMPREPLY[@]}}\"";
+        var bash = Process.Start(new ProcessStartInfo("bash", ["--norc", "-c", command]) { RedirectStandardOutput = true })!;
         using (bash)
         {
             var offered = (await bash.StandardOutput.ReadToEndAsync().WithPatience()).Split('\n', StringSplitOptions.RemoveEmptyEntries);

@@ -25,7 +25,8 @@ public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<Redis
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "json list", "--ttl", "10m", "--mode", "read", "--owner", "o");
 
-        var one = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "list", "json list", "--json")).Output).RootElement.EnumerateArray().ShouldHaveSingleItem();
+        var one = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "list", "json list", "--json")).Output).RootElement.EnumerateArray()
+            .ShouldHaveSingleItem();
 
         one.GetProperty("type").GetString().ShouldBe("readWrite");
         one.GetProperty("holderCount").GetInt32().ShouldBe(1);
@@ -52,7 +53,9 @@ public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<Redis
     {
         await using var watch = Redislock.Start(redis.Server, "watch", "watched:", "--interval", "50ms", "--json");
         string handle;
-        using (var seen = await UntilAsync("granted", async () => handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "watched:a", "--ttl", "10m", "--owner", "o")).Output.Trim()))
+        using (var seen = await UntilAsync(
+                   "granted",
+                   async () => handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "watched:a", "--ttl", "10m", "--owner", "o")).Output.Trim()))
             seen.RootElement.GetProperty("owner").GetString().ShouldBe("o");
         using (var seen = await UntilAsync("ended", () => redis.Server.CliAsync("DEL", "locks:{watched:a}")))
             seen.RootElement.GetProperty("name").GetString().ShouldBe("watched:a");
@@ -90,7 +93,8 @@ public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<Redis
     [Fact]
     public async Task A_lock_that_is_broken_is_free_and_its_command_is_told()
     {
-        await using var run = Redislock.Start(redis.Server, "run", "--key", "broken", "--ttl", "15s", "--owner", "slow job", "--", "sh", "-c", "echo held; exec sleep 300");
+        await using var run = Redislock.Start(
+            redis.Server, "run", "--key", "broken", "--ttl", "15s", "--owner", "slow job", "--", "sh", "-c", "echo held; exec sleep 300");
         await run.NextLineAsync();
 
         var broken = await Redislock.RunAsync(redis.Server, "break", "broken", "--yes");

@@ -72,7 +72,8 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
     private async Task<string> TypeAsync(string typed, params string[] arguments)
     {
-        var start = new ProcessStartInfo("script", ["-qec", string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments)), "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        var command = string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
+        var start = new ProcessStartInfo("script", ["-qec", command, "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
         start.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
         start.Environment["REDISLOCK_TIMEOUT"] = "30s";
         start.Environment["TERM"] = "xterm";

@@ -12,7 +12,8 @@ internal static class Document
         return end < 0 ? document[start..] : document[start..end];
     }
 
-    public static IEnumerable<string> Headings(string document) => document.Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal)).Select(line => line[3..]);
+    public static IEnumerable<string> Headings(string document) =>
+        document.Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal)).Select(line => line[3..]);
 
     /// <summary>Returns the code blocks in a language.</summary>
     public static IEnumerable<string> Code(string document, string language) =>

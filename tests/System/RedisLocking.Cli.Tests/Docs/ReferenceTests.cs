@@ -15,7 +15,8 @@ public sealed partial class ReferenceTests
     private static readonly string Page = RepositoryRoot.Read("docs/cli.md");
     private static readonly RootCommand Root = RedislockCommand.Create(new CommandHost(TimeProvider.System));
 
-    public static TheoryData<string> Headings => [.. Document.Headings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(one => one.Name == name)))];
+    public static TheoryData<string> Headings =>
+        [.. Document.Headings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(one => one.Name == name)))];
 
     [Fact]
     public void Every_command_has_its_section() =>
@@ -24,11 +25,20 @@ public sealed partial class ReferenceTests
     [Theory]
     [MemberData(nameof(Headings))]
     public void A_commands_options_are_those_of_its_section(string heading) =>
-        OptionsIn(Document.Section(Page, heading)).Order().ShouldBe(Root.Subcommands.Where(one => heading.Split(", ").Contains(one.Name)).SelectMany(one => one.Options).Where(one => one is not HelpOption).SelectMany(Names).Distinct().Order());
+        OptionsIn(Document.Section(Page, heading))
+            .Order()
+            .ShouldBe(
+                Root.Subcommands.Where(one => heading.Split(", ").Contains(one.Name))
+                    .SelectMany(one => one.Options)
+                    .Where(one => one is not HelpOption)
+                    .SelectMany(Names)
+                    .Distinct()
+                    .Order());
 
     [Fact]
     public void The_options_that_all_commands_have_are_those_of_their_section() =>
-        OptionsIn(Document.Section(Page, "Where locks are")).Order().ShouldBe(Root.Options.Where(one => one is not (HelpOption or VersionOption)).SelectMany(Names).Order());
+        OptionsIn(Document.Section(Page, "Where locks are")).Order()
+            .ShouldBe(Root.Options.Where(one => one is not (HelpOption or VersionOption)).SelectMany(Names).Order());
 
     [Fact]
     public void Every_variable_that_an_option_names_is_in_the_page()
@@ -44,20 +54,25 @@ public sealed partial class ReferenceTests
     {
         var codes = typeof(ExitCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (int)field.GetValue(null)!).Order();
 
-        Row().Matches(Document.Section(Page, "Exit codes")).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).Order().ShouldBe(codes);
+        Row().Matches(Document.Section(Page, "Exit codes")).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).Order()
+            .ShouldBe(codes);
     }
 
     [Fact]
     public void Every_example_of_the_page_and_of_the_help_can_be_read()
     {
-        var lines = Document.Code(Page, "sh").SelectMany(block => block.Split('\n')).Where(line => line.StartsWith("redislock ", StringComparison.Ordinal)).ToList();
+        var lines = Document.Code(Page, "sh")
+            .SelectMany(block => block.Split('\n'))
+            .Where(line => line.StartsWith("redislock ", StringComparison.Ordinal))
+            .ToList();
 
         lines.Count.ShouldBeGreaterThan(10);
         foreach (var line in lines)
             Example.ShouldBeReadable(Root, line);
     }
 
-    private static IEnumerable<string> OptionsIn(string section) => OptionRow().Matches(section).SelectMany(match => Option().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
+    private static IEnumerable<string> OptionsIn(string section) =>
+        OptionRow().Matches(section).SelectMany(match => Option().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
 
     private static IEnumerable<string> Names(Option option) => option.Aliases.Prepend(option.Name);
 

@@ -36,11 +36,16 @@ public sealed class ScheduleTests
         Text(Map(job, "metadata"), "name").ShouldMatch("^[a-z0-9]([-a-z0-9]{0,50}[a-z0-9])?$");
 
         var spec = Map(job, "spec");
-        Keys(spec).ShouldBeSubsetOf(["schedule", "timeZone", "concurrencyPolicy", "suspend", "startingDeadlineSeconds", "successfulJobsHistoryLimit", "failedJobsHistoryLimit", "jobTemplate"]);
+        Keys(spec).ShouldBeSubsetOf(
+            [
+                "schedule", "timeZone", "concurrencyPolicy", "suspend", "startingDeadlineSeconds",
+                "successfulJobsHistoryLimit", "failedJobsHistoryLimit", "jobTemplate",
+            ]);
         Text(spec, "schedule").Split(' ').Length.ShouldBe(5);
 
         var run = Map(spec, "jobTemplate", "spec");
-        Keys(run).ShouldBeSubsetOf(["activeDeadlineSeconds", "backoffLimit", "completions", "parallelism", "podFailurePolicy", "template", "ttlSecondsAfterFinished"]);
+        Keys(run).ShouldBeSubsetOf(
+            ["activeDeadlineSeconds", "backoffLimit", "completions", "parallelism", "podFailurePolicy", "template", "ttlSecondsAfterFinished"]);
         int.Parse(Text(run, "backoffLimit")).ShouldBeGreaterThanOrEqualTo(0);
 
         var pod = Map(run, "template", "spec");
@@ -79,5 +84,6 @@ public sealed class ScheduleTests
 
     private static string Text(YamlMappingNode node, string key) => ((YamlScalarNode)node.Children[key]).Value!;
 
-    private static List<string> Texts(YamlMappingNode node, string key) => [.. ((YamlSequenceNode)node.Children[key]).Children.Select(one => ((YamlScalarNode)one).Value!)];
+    private static List<string> Texts(YamlMappingNode node, string key) =>
+        [.. ((YamlSequenceNode)node.Children[key]).Children.Select(one => ((YamlScalarNode)one).Value!)];
 }

@@ -25,7 +25,9 @@ public sealed partial class DoctorCommandTests
         Fields(printed.GetProperty("checks")[0]).ShouldBe(Fields(documented.GetProperty("checks")[0]));
         printed.GetProperty("status").GetString().ShouldBe("warning");
         printed.GetProperty("checks").EnumerateArray().Select(check => check.GetProperty("id").GetString())
-            .ShouldBe(DocumentedId().Matches(section[section.IndexOf("| check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)]).Select(match => match.Value));
+            .ShouldBe(
+                DocumentedId().Matches(section[section.IndexOf("| check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)])
+                    .Select(match => match.Value));
         await Examined.ShouldBeEmptyAsync(redis);
     }
 

@@ -75,7 +75,8 @@ public sealed class OneServerTests
             await using var own = TcpProxy.Start(redis.Port);
             await using var examination = Examined.Begin(own.Endpoint);
             using var interruption = new CancellationTokenSource();
-            var (running, calls) = (examination.RunAsync(interruption.Token), Random.Shared.NextInt64(1, all));
+            var running = examination.RunAsync(interruption.Token);
+            var calls = Random.Shared.NextInt64(1, all);
             while (own.ScriptCalls < calls && !running.IsCompleted)
                 await Task.Delay(1);
             await interruption.CancelAsync();

@@ -7,7 +7,8 @@ public sealed class RightsTests
 {
     private static readonly string[] Rows =
     [
-        DocumentedPermissions.Mutexes, "readers", "administration", "elections", "idempotent", "ReplicaAcks", "versioned values", "lifetimes", "listing", "history",
+        DocumentedPermissions.Mutexes, "readers", "administration", "elections", "idempotent", "ReplicaAcks", "versioned values",
+        "lifetimes", "listing", "history",
     ];
 
     private static IEnumerable<string> Documented => Rows.SelectMany(DocumentedPermissions.Row).Distinct();
@@ -44,7 +45,8 @@ public sealed class RightsTests
         var (diagnosis, left) = await ExamineAsync(Documented.Except(["+zrevrange", "+zcount", "&locks:wake:*"]));
 
         diagnosis.Check("rights").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("rights").Summary.ShouldBe("The Redis user lacks +zrevrange for all locks; &locks:wake:* for messages to waiters; +zcount for administration.");
+        diagnosis.Check("rights").Summary
+            .ShouldBe("The Redis user lacks +zrevrange for all locks; &locks:wake:* for messages to waiters; +zcount for administration.");
         left.ShouldBeEmpty();
     }
 
@@ -65,7 +67,12 @@ public sealed class RightsTests
     {
         var (diagnosis, left) = await ExamineAsync(Documented.Except(["+scan"]));
 
-        diagnosis.ShouldHaveOnly(("persistence", Status.Warning), ("rights", Status.Warning), ("administration", Status.Warning), ("listing", Status.Warning), ("cleanup", Status.Unknown));
+        diagnosis.ShouldHaveOnly(
+            ("persistence", Status.Warning),
+            ("rights", Status.Warning),
+            ("administration", Status.Warning),
+            ("listing", Status.Warning),
+            ("cleanup", Status.Unknown));
         left.ShouldAllBe(key => key.Name.StartsWith("store:", StringComparison.Ordinal) && key.Ttl > 0 && key.Ttl <= 600);
     }
 

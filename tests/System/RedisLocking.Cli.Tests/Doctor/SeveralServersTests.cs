@@ -32,7 +32,8 @@ public sealed class SeveralServersTests
     public async Task A_Sentinel_that_gets_no_answer_from_a_running_replica_is_a_warning()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        var (replica, sentinel) = (redis.Servers[2], redis.Sentinels[0]);
+        var replica = redis.Servers[2];
+        var sentinel = redis.Sentinels[0];
         foreach (var server in redis.Servers.Concat(redis.Sentinels))
             await server.CliAsync("ACL", "SETUSER", "app", "on", ">secret", "allchannels", "~*", "+@all");
         await sentinel.CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
@@ -52,7 +53,8 @@ public sealed class SeveralServersTests
     public async Task A_replica_is_refused()
     {
         await using var primary = await RedisServer.StartAsync();
-        await using var replica = await RedisServer.StartAsync(new() { ExtraArguments = ["--replicaof", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture)] });
+        await using var replica = await RedisServer.StartAsync(
+            new() { ExtraArguments = ["--replicaof", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture)] });
 
         var failure = await Should.ThrowAsync<FailedException>(Examined.RunAsync(replica.ConnectionString));
 

@@ -49,7 +49,8 @@ public sealed class VerdictTests
     [InlineData("connected_slaves:0 min-replicas-to-write=1", "Failed")]
     [InlineData("connected_slaves:2", "Unknown")]
     [InlineData("min-replicas-to-write=1", "Unknown")]
-    public void Replicas_are_judged(string answers, string status) => Replication.Check(NodeThatSays(answers), isCluster: false).Status.ToString().ShouldBe(status);
+    public void Replicas_are_judged(string answers, string status) =>
+        Replication.Check(NodeThatSays(answers), isCluster: false).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("num-other-sentinels:2 quorum:2 down-after-milliseconds:5000", "Ok")]
@@ -76,11 +77,18 @@ public sealed class VerdictTests
     [InlineData(1, "Ok")]
     [InlineData(80, "Warning")]
     public void Latency_is_judged_by_the_median(int median, string status) =>
-        Latency.Check([NodeThatSays("") with { RoundTrips = [TimeSpan.Zero, TimeSpan.FromMilliseconds(median), TimeSpan.FromSeconds(1)] }]).Status.ToString().ShouldBe(status);
+        Latency.Check([NodeThatSays("") with { RoundTrips = [TimeSpan.Zero, TimeSpan.FromMilliseconds(median), TimeSpan.FromSeconds(1)] }]).Status.ToString()
+            .ShouldBe(status);
 
     [Fact]
     public void Nodes_that_differ_are_named_the_worst_first() =>
-        Verdict.OfNodes([("a", Verdict.Ok("Fine.")), ("b", Verdict.Unknown("Silent.", "Ask.")), ("c", Verdict.Failed("Bad.", "Fix.")), ("d", Verdict.Failed("Bad.", "Fix."))])
+        Verdict.OfNodes(
+            [
+                ("a", Verdict.Ok("Fine.")),
+                ("b", Verdict.Unknown("Silent.", "Ask.")),
+                ("c", Verdict.Failed("Bad.", "Fix.")),
+                ("d", Verdict.Failed("Bad.", "Fix.")),
+            ])
             .ShouldBe(Verdict.Failed("On c, d: Bad. On b: Silent.", "Fix. Ask."));
 
     private static Node NodeThatSays(string answers) =>

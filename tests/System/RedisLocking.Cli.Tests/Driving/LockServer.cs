@@ -11,7 +11,9 @@ internal sealed class LockServer : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
 
-    private static readonly string Assembly = typeof(LockServer).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "Server").Value!;
+    private static readonly string Assembly = typeof(LockServer).Assembly
+        .GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Single(one => one.Key == "Server").Value!;
 
     private readonly Process _process;
 
@@ -32,7 +34,12 @@ internal sealed class LockServer : IAsyncDisposable
         string[] command =
         [
             "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), Assembly,
-            "--environment", "Development", "--urls", address, "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings.Select(one => $"--{one}"),
+            "--environment",
+            "Development",
+            "--urls",
+            address,
+            "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
+            .. settings.Select(one => $"--{one}"),
         ];
         var process = Process.Start(new ProcessStartInfo("/bin/sh", command) { RedirectStandardOutput = true })!;
         var server = new LockServer(process, await AddressAsync(process.StandardOutput));

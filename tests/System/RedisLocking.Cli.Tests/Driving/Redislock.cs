@@ -52,7 +52,8 @@ internal sealed partial class Redislock : IAsyncDisposable
         StartBy(Launcher.Replace("exec ", $"exec {AsFirst} ", StringComparison.Ordinal), new() { ["REDISLOCK_REDIS"] = server.ConnectionString }, arguments);
 
     /// <summary>Starts redislock with additional environment variables. A null value removes a variable.</summary>
-    public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) => StartBy(Launcher, environment, arguments);
+    public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) =>
+        StartBy(Launcher, environment, arguments);
 
     private static Redislock StartBy(string launcher, Dictionary<string, string?> environment, IEnumerable<string> arguments)
     {

@@ -42,7 +42,12 @@ internal sealed class ScriptedService : IAsyncDisposable
         while (await _listener.NextAsync() is { } context)
         {
             using var body = new StreamReader(context.Request.InputStream);
-            var request = new Request(_requests.Count + 1, context.Request.HttpMethod, context.Request.RawUrl!, context.Request.Headers["Idempotency-Key"], await body.ReadToEndAsync());
+            var request = new Request(
+                _requests.Count + 1,
+                context.Request.HttpMethod,
+                context.Request.RawUrl!,
+                context.Request.Headers["Idempotency-Key"],
+                await body.ReadToEndAsync());
             _requests.Enqueue(request);
             if (script(request) is not { } answer)
                 continue;

@@ -87,7 +87,8 @@ public abstract class CronContract
     [Fact]
     public async Task A_line_that_another_command_or_schedule_keeps_from_running_says_so_and_fails_if_both_differ()
     {
-        var (hourly, daily) = ($"{_due.Minute} * * * *", $"{_due.Minute} {_due.Hour} * * *");
+        var hourly = $"{_due.Minute} * * * *";
+        var daily = $"{_due.Minute} {_due.Hour} * * *";
         (await RunLineAsync(hourly, "echo", "incremental")).ShouldBe(new Redislock.Ended(0, "incremental\n", ""));
 
         var others = await Task.WhenAll(

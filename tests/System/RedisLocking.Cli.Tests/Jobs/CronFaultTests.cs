@@ -26,7 +26,13 @@ public sealed class CronFaultTests
         service.Requests.Count(one => one.Method == "GET" || one.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(7);
 
         // The first acquire request fails with an error that the wait loop doesn't retry.
-        static Answer Outage(string path) => path == "/v1/locks/job" ? new Answer(500) : path.EndsWith("/complete", StringComparison.Ordinal) ? new Answer(404) : Problem(503, "unavailable");
+        static Answer Outage(string path)
+        {
+            if (path == "/v1/locks/job")
+                return new Answer(500);
+
+            return path.EndsWith("/complete", StringComparison.Ordinal) ? new Answer(404) : Problem(503, "unavailable");
+        }
     }
 
     [Fact]
@@ -80,7 +86,9 @@ public sealed class CronFaultTests
     private async Task<Redislock.Ended> RunAsync(ScriptedService service)
     {
         await using var run = Redislock.StartWith(
-            new() { ["REDISLOCK_SERVER"] = service.Address }, "run", "--key", "job", "--ttl", "10m", "--cron", $"{_due.Minute} {_due.Hour} * * *", "--", "echo", "ran");
+            new() { ["REDISLOCK_SERVER"] = service.Address }, "run", "--key", "job", "--ttl", "10m", "--cron",
+            $"{_due.Minute} {_due.Hour} * * *",
+            "--", "echo", "ran");
         return await run.EndAsync();
     }
 }

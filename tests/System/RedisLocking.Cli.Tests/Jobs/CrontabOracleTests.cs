@@ -13,7 +13,8 @@ public sealed class CrontabOracleTests
         {
             foreach (var plain in MinuteWalk.Schedules)
             {
-                var (crontab, expected) = (new Crontab(plain.Expression, walk.Zone.Id), walk.Find(plain));
+                var crontab = new Crontab(plain.Expression, walk.Zone.Id);
+                var expected = walk.Find(plain);
 
                 // Check all occurrences near a clock change, and about 50 others.
                 for (var (index, stride) = (0, (expected.Count / 50) + 1); index < expected.Count - 1; index++)

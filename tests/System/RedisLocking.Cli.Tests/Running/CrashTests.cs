@@ -10,7 +10,9 @@ public sealed class CrashTests(RedisServerFixture redis) : IClassFixture<RedisSe
     public async Task Neither_the_command_nor_what_it_started_outlives_redislock()
     {
         // The script sleeps for a second because, on a busy machine, redislock can be delayed between starting the command and notifying the watchdog.
-        await using var run = Redislock.Start(redis.Server, "run", "--key", "crash", "--", "sh", "-c", "trap '' TERM INT HUP; sleep 300 & child=$!; sleep 1; echo $child; echo $$; wait");
+        await using var run = Redislock.Start(
+            redis.Server, "run", "--key", "crash",
+            "--", "sh", "-c", "trap '' TERM INT HUP; sleep 300 & child=$!; sleep 1; echo $child; echo $$; wait");
         var grandchild = Pids.Parse(await run.NextLineAsync());
         var child = Pids.Parse(await run.NextLineAsync());
 

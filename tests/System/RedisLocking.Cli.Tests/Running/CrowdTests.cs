@@ -18,7 +18,8 @@ public sealed class CrowdTests(RedisServerFixture redis) : IClassFixture<RedisSe
     {
         using var journal = new Journal();
         var runs = Enumerable.Range(0, Crowd)
-            .Select(number => Redislock.Start(redis.Server, ["run", "--key", "crowd", "--wait", "forever", "--", .. journal.Command($"{number}", pause: "0.01")]))
+            .Select(
+                number => Redislock.Start(redis.Server, ["run", "--key", "crowd", "--wait", "forever", "--", .. journal.Command($"{number}", pause: "0.01")]))
             .ToList();
         try
         {

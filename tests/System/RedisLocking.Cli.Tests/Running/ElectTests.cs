@@ -41,7 +41,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     public async Task TERM_is_the_commands_and_the_leader_resigns_when_that_has_ended()
     {
         await using var first = Redislock.Start(
-            redis.Server, "elect", "--name", "term", "--value", "first", "--", "sh", "-c", "trap 'echo ending; read -r line; exit 7' TERM; echo leads; while :; do sleep 0.05; done");
+            redis.Server, "elect", "--name", "term", "--value", "first",
+            "--", "sh", "-c", "trap 'echo ending; read -r line; exit 7' TERM; echo leads; while :; do sleep 0.05; done");
         await first.NextLineAsync();
         await using var second = Redislock.Start(redis.Server, ["elect", "--name", "term", "--value", "second", .. UntilALine]);
         var secondLeads = second.NextLineAsync();
@@ -62,7 +63,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     public async Task Who_loses_the_leadership_ends_its_command_and_is_a_candidate_again()
     {
         await using var leader = Redislock.Start(
-            redis.Server, "elect", "--name", "lost", "--value", "v", "--grace", "500ms", "--", "sh", "-c", "trap '' TERM; echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; echo $$; while :; do sleep 0.1; done");
+            redis.Server, "elect", "--name", "lost", "--value", "v", "--grace", "500ms",
+            "--", "sh", "-c", "trap '' TERM; echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; echo $$; while :; do sleep 0.1; done");
         var token = TokenOf(await leader.NextLineAsync(), "lost");
         var command = Pids.Parse(await leader.NextLineAsync());
 
@@ -75,7 +77,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         var ended = await leader.EndAsync();
         ended.ExitCode.ShouldBe(130);
         ended.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
-        ended.Error.ShouldContain("the leadership of election 'lost' was lost, and the command was killed because it did not exit in time (137). redislock is a candidate again.");
+        ended.Error.ShouldContain(
+            "the leadership of election 'lost' was lost, and the command was killed because it did not exit in time (137). redislock is a candidate again.");
     }
 
     [Fact]
@@ -96,7 +99,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     public async Task Who_was_told_to_end_is_no_candidate_again()
     {
         await using var leader = Redislock.Start(
-            redis.Server, "elect", "--name", "told", "--grace", "500ms", "--", "sh", "-c", "trap '' TERM; trap 'echo heard' USR1; echo leads; while :; do sleep 0.1; done");
+            redis.Server, "elect", "--name", "told", "--grace", "500ms",
+            "--", "sh", "-c", "trap '' TERM; trap 'echo heard' USR1; echo leads; while :; do sleep 0.1; done");
         await leader.NextLineAsync();
 
         leader.Signal(Redislock.Term);
@@ -139,7 +143,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     [Fact]
     public async Task When_redislock_is_killed_so_is_its_command_and_the_next_one_leads_after_the_ttl()
     {
-        await using var leader = Redislock.Start(redis.Server, "elect", "--name", "killed", "--ttl", "3s", "--", "sh", "-c", "sleep 1; echo leads; echo $$; exec sleep 300");
+        await using var leader = Redislock.Start(
+            redis.Server, "elect", "--name", "killed", "--ttl", "3s", "--", "sh", "-c", "sleep 1; echo leads; echo $$; exec sleep 300");
         await leader.NextLineAsync();
         var command = Pids.Parse(await leader.NextLineAsync());
         await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "killed", "--value", "second", .. UntilALine]);
@@ -157,8 +162,11 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     {
         await using var late = await RedisServer.StartAsync();
         await late.KillAsync();
-        await using var candidate = Redislock.StartWith(new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. UntilALine]);
-        await using var once = Redislock.StartWith(new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--once", "--name", "late", .. UntilALine]);
+        await using var candidate = Redislock.StartWith(
+            new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. UntilALine]);
+        await using var once = Redislock.StartWith(
+            new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" },
+            ["elect", "--once", "--name", "late", .. UntilALine]);
         (await once.EndAsync()).ExitCode.ShouldBe(69);
         await candidate.SaysAsync("Retrying.");
 

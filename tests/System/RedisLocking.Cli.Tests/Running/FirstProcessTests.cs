@@ -17,7 +17,8 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
     [InlineData("elect", "--name")]
     public async Task Orphans_leave_no_zombies(string command, string name)
     {
-        await using var first = StartFirst(command, name, $"orphans of {command}", "--", "sh", "-c", $"echo $PPID; {LeavesOrphans} read -r line; {CountsZombies} exit 3");
+        await using var first = StartFirst(
+            command, name, $"orphans of {command}", "--", "sh", "-c", $"echo $PPID; {LeavesOrphans} read -r line; {CountsZombies} exit 3");
         (await first.NextLineAsync()).ShouldBe("1");
         await first.WriteAsync("count\n");
 
@@ -31,7 +32,8 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
     [InlineData("elect", "--name")]
     public async Task A_signal_reaches_the_command(string command, string name)
     {
-        await using var first = StartFirst(command, name, $"signal to {command}", "--", "sh", "-c", "trap 'echo got TERM; exit 9' TERM; echo $PPID; while :; do sleep 0.05; done");
+        await using var first = StartFirst(
+            command, name, $"signal to {command}", "--", "sh", "-c", "trap 'echo got TERM; exit 9' TERM; echo $PPID; while :; do sleep 0.05; done");
         (await first.NextLineAsync()).ShouldBe("1");
 
         Redislock.Signal(Pids.LastChildOf(first.Id), Redislock.Term);

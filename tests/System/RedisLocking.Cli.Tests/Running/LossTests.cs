@@ -51,7 +51,8 @@ public sealed class LossTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(
-            redis, "run", "--key", "job", "--ttl", "6s", "--grace", "1s", "--", "sh", "-c", "trap '' TERM; sleep 300 & echo $!; echo $$; while :; do sleep 0.1; done");
+            redis, "run", "--key", "job", "--ttl", "6s", "--grace", "1s",
+            "--", "sh", "-c", "trap '' TERM; sleep 300 & echo $!; echo $$; while :; do sleep 0.1; done");
         var grandchild = Pids.Parse(await run.NextLineAsync());
         var child = Pids.Parse(await run.NextLineAsync());
 
@@ -143,7 +144,8 @@ public sealed class LossTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(redis.Port);
-        await using var run = Redislock.Start(network.Endpoint, "run", "--key", "job", "--ttl", "1h", "--timeout", "1m", "--", "sh", "-c", "echo held; read -r line; exit 6");
+        await using var run = Redislock.Start(
+            network.Endpoint, "run", "--key", "job", "--ttl", "1h", "--timeout", "1m", "--", "sh", "-c", "echo held; read -r line; exit 6");
         await run.NextLineAsync();
         await network.RefuseConnectionsAsync();
         var cut = network.CutAfterNextRequestContaining("{job}");

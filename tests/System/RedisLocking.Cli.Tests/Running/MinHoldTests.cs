@@ -22,13 +22,15 @@ public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture ser
         (await RunAsync("run", "--key", "waited", "--wait", "50s", "--min-hold", "10m", "--", "true")).ExitCode.ShouldBe(0);
         (await RunAsync("acquire", "--key", "waited")).ExitCode.ShouldBe(75);
 
-        Task<Redislock.Ended> RunAsync(params string[] arguments) => overService ? service.Server.RunAsync(arguments) : Redislock.RunAsync(redis.Server, arguments);
+        Task<Redislock.Ended> RunAsync(params string[] arguments) =>
+            overService ? service.Server.RunAsync(arguments) : Redislock.RunAsync(redis.Server, arguments);
     }
 
     [Fact]
     public async Task A_service_that_does_not_know_it_is_an_error()
     {
-        await using var old = new ScriptedService(_ => ScriptedService.Problem(400, "bad-request", "The body must be an object with ttl, wait, owner, mode or permits."));
+        await using var old = new ScriptedService(
+            _ => ScriptedService.Problem(400, "bad-request", "The body must be an object with ttl, wait, owner, mode or permits."));
         await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = old.Address }, "run", "--key", "job", "--min-hold", "1m", "--", "echo", "ran");
 
         var ended = await run.EndAsync();

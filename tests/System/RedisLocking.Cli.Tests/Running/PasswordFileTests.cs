@@ -14,7 +14,8 @@ public sealed class PasswordFileTests : IDisposable
         await redis.CliAsync("ACL", "SETUSER", "job", "on", ">first", "allkeys", "allchannels", "allcommands");
         await File.WriteAllTextAsync(_file, "first\n");
         var environment = new Dictionary<string, string?> { ["REDISLOCK_REDIS"] = $"{redis.Endpoint},user=job", ["REDISLOCK_PASSWORD_FILE"] = _file };
-        await using var run = Redislock.StartWith(environment, "run", "--key", "job", "--ttl", "12s", "--grace", "1s", "--", "sh", "-c", "echo held; read line");
+        await using var run = Redislock.StartWith(
+            environment, "run", "--key", "job", "--ttl", "12s", "--grace", "1s", "--", "sh", "-c", "echo held; read line");
         await run.NextLineAsync();
 
         await redis.CliAsync("ACL", "SETUSER", "job", "resetpass", ">second");
@@ -35,7 +36,8 @@ public sealed class PasswordFileTests : IDisposable
         await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15)); // doctor warns about a longer time.
         await File.WriteAllTextAsync(_file, "right");
 
-        await using var doctor = Redislock.Start(redis.SentinelConnectionString.Replace("=right", "=old", StringComparison.Ordinal), "doctor", "--password-file", _file);
+        await using var doctor = Redislock.Start(
+            redis.SentinelConnectionString.Replace("=right", "=old", StringComparison.Ordinal), "doctor", "--password-file", _file);
 
         var ended = await doctor.EndAsync();
         ended.ExitCode.ShouldBe(0, ended.Output + ended.Error);

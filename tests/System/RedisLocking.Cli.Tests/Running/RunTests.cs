@@ -68,7 +68,12 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     [Fact]
     public async Task The_command_has_the_token_the_key_and_its_arguments_as_they_were_typed()
     {
-        string[] run = ["run", "--key", "a b", "--", "sh", "-c", """printf '%s\n' "$REDISLOCK_TOKEN" "$REDISLOCK_KEY" "$@" """, "sh", "--key", "@file", "[suggest]", "--", "", "ü*"];
+        string[] run =
+        [
+            "run", "--key", "a b",
+            "--", "sh", "-c", """printf '%s\n' "$REDISLOCK_TOKEN" "$REDISLOCK_KEY" "$@" """, "sh", "--key", "@file", "[suggest]",
+            "--", "", "ü*",
+        ];
 
         var first = (await Redislock.RunAsync(redis.Server, run)).Output.Split('\n');
         var second = (await Redislock.RunAsync(redis.Server, run)).Output.Split('\n');

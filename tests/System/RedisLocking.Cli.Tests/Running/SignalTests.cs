@@ -18,7 +18,9 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     [InlineData(Redislock.Usr2, "USR2")]
     public async Task A_signal_reaches_the_command(int signal, string name)
     {
-        await using var run = Redislock.Start(redis.Server, "run", "--key", $"signal {name}", "--", "sh", "-c", $"trap 'echo got {name}; exit 9' {name}; echo ready; while :; do sleep 0.05; done");
+        await using var run = Redislock.Start(
+            redis.Server, "run", "--key", $"signal {name}",
+            "--", "sh", "-c", $"trap 'echo got {name}; exit 9' {name}; echo ready; while :; do sleep 0.05; done");
         await run.NextLineAsync();
 
         run.Signal(signal);
@@ -84,7 +86,11 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     {
         // Ignore SIGHUP, as nohup does.
         await using var run = Redislock.StartWith(
-            new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString }, ["run", "--key", "nohup", "--", "sh", "-c", "trap '' HUP; exec \"$0\" \"$@\"", .. Redislock.Command, "run", "--key", "inside", "--", "sh", "-c", "echo $PPID; read -r line; exit 5"]);
+            new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString },
+            [
+                "run", "--key", "nohup", "--", "sh", "-c", "trap '' HUP; exec \"$0\" \"$@\"",
+                .. Redislock.Command, "run", "--key", "inside", "--", "sh", "-c", "echo $PPID; read -r line; exit 5",
+            ]);
         var inside = Pids.Parse(await run.NextLineAsync());
 
         Redislock.Signal(inside, Redislock.Hup);

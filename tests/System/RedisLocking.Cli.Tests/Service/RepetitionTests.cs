@@ -91,7 +91,8 @@ public sealed class RepetitionTests
     [InlineData("", "0ms", 7)]
     public async Task The_longest_wait_of_the_service_is_learned(string member, string allowed, int requests)
     {
-        await using var service = new ScriptedService(request => request.Wait == allowed ? Granted : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
+        await using var service = new ScriptedService(
+            request => request.Wait == allowed ? Granted : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
 
         (await AcquireAsync(service, Forever)).ShouldNotBeNull();
 
@@ -102,7 +103,8 @@ public sealed class RepetitionTests
     public async Task An_address_where_nothing_ever_answers_ends_a_wait_without_a_limit()
     {
         var time = new ManualTime();
-        await using var backend = new ServiceBackend(new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), apiKey: null, _notes.Add, TimeSpan.FromSeconds(2), time);
+        await using var backend = new ServiceBackend(
+            new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), apiKey: null, _notes.Add, TimeSpan.FromSeconds(2), time);
 
         var acquiring = backend.AcquireAsync(Forever, CancellationToken.None);
         await Eventually.BecomesTrueAsync(
@@ -175,7 +177,8 @@ public sealed class RepetitionTests
     public async Task A_release_with_a_min_hold_is_repeated_until_a_replica_can_read_its_handle()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
         await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
         var handle = await lease.DetachAsync();
         await using var service = new ScriptedService(request => request.Number == 3 ? new Answer(204) : Problem(400, "bad-request"));
@@ -192,7 +195,8 @@ public sealed class RepetitionTests
     {
         await using var service = new ScriptedService(request => request.Method == "DELETE" ? Away : Granted);
         await using var run = Redislock.StartWith(
-            new() { ["REDISLOCK_SERVER"] = service.Address, ["REDISLOCK_TIMEOUT"] = "3s" }, "run", "--key", "job", "--ttl", "5s", "--", "sh", "-c", "kill -STOP $PPID; sleep 5; echo over");
+            new() { ["REDISLOCK_SERVER"] = service.Address, ["REDISLOCK_TIMEOUT"] = "3s" }, "run", "--key", "job", "--ttl", "5s",
+            "--", "sh", "-c", "kill -STOP $PPID; sleep 5; echo over");
 
         await run.NextLineAsync();
         run.Signal(Redislock.Continue);
@@ -206,5 +210,6 @@ public sealed class RepetitionTests
         return await backend.AcquireAsync(request, CancellationToken.None).WithPatience();
     }
 
-    private ServiceBackend Backend(ScriptedService service, int timeout) => new(new Uri(service.Address), apiKey: null, _notes.Add, TimeSpan.FromSeconds(timeout), TimeProvider.System);
+    private ServiceBackend Backend(ScriptedService service, int timeout) =>
+        new(new Uri(service.Address), apiKey: null, _notes.Add, TimeSpan.FromSeconds(timeout), TimeProvider.System);
 }

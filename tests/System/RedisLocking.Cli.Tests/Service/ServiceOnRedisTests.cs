@@ -53,6 +53,8 @@ public sealed class ServiceOnRedisTests
         ((await waiter.EndAsync()).Output, (await candidate.EndAsync()).Output).ShouldBe(("ran\n", "led\n"));
 
         Task BothWaitAsync() => Eventually.BecomesTrueAsync(
-            async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0, "both wait", TimeSpan.FromMinutes(1));
+            async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0,
+            "both wait",
+            TimeSpan.FromMinutes(1));
     }
 }

@@ -27,7 +27,10 @@ public sealed class ServiceTests : IAsyncLifetime
         refused.ExitCode.ShouldBe(75);
         refused.Error.ShouldBe("redislock: lock 'a/b ü?' is held by another caller.\n");
         await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.Command("waiter", "0")]);
-        await Eventually.BecomesTrueAsync(async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal), "it waits", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(
+            async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal),
+            "it waits",
+            TimeSpan.FromMinutes(1));
         journal.Lines.ShouldBeEmpty();
         await holder.WriteAsync("end\n");
 
@@ -118,7 +121,10 @@ public sealed class ServiceTests : IAsyncLifetime
 
         await using var second = _service.Start(["elect", "--name", "a/b ü?", "--ttl", "10s", .. command]);
         var secondLeads = second.NextLineAsync();
-        await Eventually.BecomesTrueAsync(async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal), "it waits", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(
+            async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal),
+            "it waits",
+            TimeSpan.FromMinutes(1));
         secondLeads.IsCompleted.ShouldBeFalse();
         first.Signal(Redislock.Term);
 
@@ -160,7 +166,8 @@ public sealed class ServiceTests : IAsyncLifetime
     [Fact]
     public async Task A_service_that_is_not_there_is_unavailable()
     {
-        await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = "http://127.0.0.1:1", ["REDISLOCK_TIMEOUT"] = "1s" }, "run", "--key", "k", "--", "true");
+        await using var run = Redislock.StartWith(
+            new() { ["REDISLOCK_SERVER"] = "http://127.0.0.1:1", ["REDISLOCK_TIMEOUT"] = "1s" }, "run", "--key", "k", "--", "true");
 
         var ended = await run.EndAsync();
 
@@ -173,13 +180,16 @@ public sealed class ServiceTests : IAsyncLifetime
     {
         const string key = "the key of a reader";
         await using var guarded = await LockServer.StartAsync(
-            "Service:ApiKeys:0:Name=reader", $"Service:ApiKeys:0:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}", "Service:ApiKeys:0:Scopes:0=read");
+            "Service:ApiKeys:0:Name=reader",
+            $"Service:ApiKeys:0:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}",
+            "Service:ApiKeys:0:Scopes:0=read");
 
         var unknown = await guarded.RunAsync("list");
         unknown.ExitCode.ShouldBe(77);
         unknown.Error.ShouldContain("REDISLOCK_API_KEY");
         (await guarded.RunAsync("list", "--api-key", key)).ExitCode.ShouldBe(0);
-        await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = guarded.Address, ["REDISLOCK_API_KEY"] = key }, "run", "--key", "k", "--", "true");
+        await using var run = Redislock.StartWith(
+            new() { ["REDISLOCK_SERVER"] = guarded.Address, ["REDISLOCK_API_KEY"] = key }, "run", "--key", "k", "--", "true");
         (await run.EndAsync()).ExitCode.ShouldBe(77);
     }
 

@@ -82,7 +82,8 @@ public sealed class EditingRequestTests : IAsyncLifetime
         await using var api = new EditorApi(documents);
         var handle = await api.EditAsync("ann", 1);
 
-        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "a text", close = true })).ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "a text", close = true }))
+            .ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit", null)).ShouldBe(HttpStatusCode.Conflict);
         (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "a text", close = true })).ShouldBe(HttpStatusCode.NoContent);
         (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit", null)).ShouldBe(HttpStatusCode.OK);

@@ -17,7 +17,8 @@ internal sealed class EditorPage : IAsyncDisposable
 
     private EditorPage(IBrowserContext context, IPage page)
     {
-        (_context, _page) = (context, page);
+        _context = context;
+        _page = page;
         page.Response += (_, response) =>
         {
             if (response.Url.EndsWith("/heartbeat", StringComparison.Ordinal))

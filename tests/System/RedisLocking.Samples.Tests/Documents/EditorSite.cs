@@ -53,5 +53,6 @@ public sealed class EditorSite(RedisServerFixture redis, PostgresServerFixture p
     }
 
     /// <summary>Opens a document in a new browser context, signed in as the user at the specified instance.</summary>
-    internal Task<EditorPage> OpenAsync(ApiProcess server, string user, int document) => EditorPage.OpenAsync(_browser, server.Http.BaseAddress!, user, document);
+    internal Task<EditorPage> OpenAsync(ApiProcess server, string user, int document) =>
+        EditorPage.OpenAsync(_browser, server.Http.BaseAddress!, user, document);
 }

@@ -28,7 +28,8 @@ internal static class MainJob
         using var process = Start(arguments, path);
         try
         {
-            var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+            var output = process.StandardOutput.ReadToEndAsync();
+            var error = process.StandardError.ReadToEndAsync();
             await process.WaitForExitAsync().WaitAsync(Patience);
             return (process.ExitCode, await output, await error);
         }

@@ -19,7 +19,10 @@ public sealed class NightlyReportTests
         var instances = Enumerable.Range(0, Instances).Select(_ =>
         {
             var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-            builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton<TimeProvider>(time).AddSingleton<ILoggerFactory>(log).AddCronJob<NightlyReport>("nightly-report", "0 2 * * *");
+            builder.Services.AddSingleton<ILockProvider>(locks)
+                .AddSingleton<TimeProvider>(time)
+                .AddSingleton<ILoggerFactory>(log)
+                .AddCronJob<NightlyReport>("nightly-report", "0 2 * * *");
             return builder.Build();
         }).ToArray();
         await Task.WhenAll(instances.Select(instance => instance.StartAsync()));

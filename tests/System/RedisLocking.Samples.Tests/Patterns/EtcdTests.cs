@@ -13,7 +13,11 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
         await StoreA.PutAsync("limits", new Limits(10, ["ann"]));
 
         var neverChanged = await StoreB.Txn()
-            .If(Compare.ChangeCount("ready").Equal(1), Compare.Value("ready").Equal(true), Compare.Value("limits").Equal(new Limits(10, ["ann"])), Compare.Absent("paused"))
+            .If(
+                Compare.ChangeCount("ready").Equal(1),
+                Compare.Value("ready").Equal(true),
+                Compare.Value("limits").Equal(new Limits(10, ["ann"])),
+                Compare.Absent("paused"))
             .CommitAsync();
 
         neverChanged.Succeeded.ShouldBeTrue();

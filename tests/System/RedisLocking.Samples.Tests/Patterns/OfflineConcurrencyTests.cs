@@ -22,7 +22,8 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
         var foo = await HoldingFlow.StartAsync(() => LocksA.Mutex("Foo").AcquireAsync(TimeSpan.Zero));
         var bar = await HoldingFlow.StartAsync(() => LocksB.Mutex("Bar").AcquireAsync(TimeSpan.Zero));
 
-        (await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithPatience()).ShouldBe([true, false], ignoreOrder: true);
+        (await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithPatience())
+            .ShouldBe([true, false], ignoreOrder: true);
 
         static async Task<bool> EditAsync(HoldingFlow<ILockLease> flow, IDistributedLock other)
         {
@@ -60,7 +61,7 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
         var crew = StoreA.Group("crew:1");
         await crew.ChangeAsync(0, [EntryChange.Put(crew.Key("name"), "B-Boys"), EntryChange.Put(crew.Key("move:1"), "windmill")]);
         var seen = await crew.GetVersionAsync();
-        var moves = await StoreA.ListAsync<string>(KeyRange.Prefix("{crew:1}:move:"));            // SpecialMove.findForCrew
+        var moves = await StoreA.ListAsync<string>(KeyRange.Prefix("{crew:1}:move:"));
 
         await StoreB.PutAsync(crew.Key("move:2"), "head spin");
 

@@ -11,9 +11,18 @@ public abstract class PatternTest : IAsyncLifetime
     protected PatternTest(RedisServerFixture redis)
     {
         var prefix = $"pattern-{Guid.NewGuid():N}";
-        ILockProvider Locks() => Opened(new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix + "-locks", Deadlocks = { QuickVictim = true } }));
-        IVersionedStore Store() => Opened(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix + "-store" }));
-        (LocksA, LocksB, StoreA, StoreB) = (Locks(), Locks(), Store(), Store());
+        ILockProvider Locks() => Opened(new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = redis.Server.ConnectionString,
+            KeyPrefix = prefix + "-locks",
+            Deadlocks = { QuickVictim = true },
+        }));
+        IVersionedStore Store() =>
+            Opened(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix + "-store" }));
+        LocksA = Locks();
+        LocksB = Locks();
+        StoreA = Store();
+        StoreB = Store();
     }
 
     protected ILockProvider LocksA { get; }

@@ -17,7 +17,8 @@ public sealed class PointsServiceTests(RedisServerFixture redis)
     {
         await using var service = Start(onRedis);
         using var http = service.CreateClient();
-        var (ada, grace) = (Guid.NewGuid(), Guid.NewGuid());
+        var ada = Guid.NewGuid();
+        var grace = Guid.NewGuid();
 
         await http.PutAsJsonAsync($"points/{ada}", new { points = 100 });
         await http.PutAsJsonAsync($"points/{ada}", new { points = 100 });

@@ -56,7 +56,8 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         await using var b = await StartAsync(useFence, $"{_schema}-b", thinkTime: "00:00:00");
         var paused = RegisterAsync(a);
         await Eventually.BecomesTrueAsync(
-            async () => await ReadAsync<bool>($"SELECT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = '{name}' AND state = 'idle' AND query LIKE '%FROM users WHERE name%')"),
+            async () => await ReadAsync<bool>(
+                $"SELECT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = '{name}' AND state = 'idle' AND query LIKE '%FROM users WHERE name%')"),
             "the first server holds the lock and has looked");
         a.Pause();
         HttpStatusCode other;

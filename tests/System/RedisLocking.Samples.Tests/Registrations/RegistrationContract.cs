@@ -20,7 +20,11 @@ public abstract class RegistrationContract : IAsyncDisposable
         new string('x', 200), new string(':', 200), string.Concat(Enumerable.Repeat("🙂", 200)),
     };
 
-    public static TheoryData<string?> BadNames => new() { (string?)null, "", " \t\r\n", "}{", "{user}", "\u0000\u0001\u001B[31m", "line\nbreak", new string('x', 201), string.Concat(Enumerable.Repeat("🙂", 201)) };
+    public static TheoryData<string?> BadNames => new()
+    {
+        (string?)null, "", " \t\r\n", "}{", "{user}", "\u0000\u0001\u001B[31m", "line\nbreak",
+        new string('x', 201), string.Concat(Enumerable.Repeat("🙂", 201)),
+    };
 
     [Fact]
     public async Task A_new_name_is_registered_with_an_id_a_session_and_the_welcome_points()

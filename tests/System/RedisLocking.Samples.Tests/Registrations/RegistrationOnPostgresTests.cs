@@ -32,7 +32,9 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         await connection.OpenAsync();
         await ExecuteAsync(connection, $"CREATE SCHEMA {schema}; SELECT pg_advisory_lock(4711)"); // Table creation waits for this lock.
         var starting = ApiProcess.StartAsync<RegisterUser>(Settings($"{database.ConnectionString};Search Path={schema}"));
-        await Eventually.BecomesTrueAsync(async () => await ExecuteAsync(connection, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") is 1L, "the tables are waited for");
+        await Eventually.BecomesTrueAsync(
+            async () => await ExecuteAsync(connection, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") is 1L,
+            "the tables are waited for");
 
         // Wait for twice the interval at which the API polls for unsent points.
         await Task.Delay(TimeSpan.FromSeconds(2));

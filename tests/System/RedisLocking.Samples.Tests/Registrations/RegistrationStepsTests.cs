@@ -168,7 +168,13 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
 
     private void Find() => _users.FindAsync(Arg.Is<UserName>(name => name.Normalized == "ada"));
 
-    private void Store() => _users.AddAsync(Arg.Is<UserName>(name => name.Normalized == "ada"), Arg.Is<User>(user => user.UserName == "Ada"), Arg.Is<PointsGrant>(grant => grant.Points == 100), Arg.Any<RegistrationResponse>(), _lease);
+    private void Store() =>
+        _users.AddAsync(
+            Arg.Is<UserName>(name => name.Normalized == "ada"),
+            Arg.Is<User>(user => user.UserName == "Ada"),
+            Arg.Is<PointsGrant>(grant => grant.Points == 100),
+            Arg.Any<RegistrationResponse>(),
+            _lease);
 
     private void Points() => _points.GrantAsync(Arg.Is<PointsGrant>(grant => grant.Points == 100));
 

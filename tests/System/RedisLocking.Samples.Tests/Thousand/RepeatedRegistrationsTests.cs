@@ -31,7 +31,8 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await site.StartAsync();
         using var clients = new RepeatingClients(site);
         using var over = new CancellationTokenSource();
-        var (cutting, killing) = (site.CutAsync(over.Token), site.KillAsync(TimeSpan.FromSeconds(5), over.Token));
+        var cutting = site.CutAsync(over.Token);
+        var killing = site.KillAsync(TimeSpan.FromSeconds(5), over.Token);
         var told = new Dictionary<string, Guid?>();
 
         // Continue until at least one instance has been killed, even on a fast machine.
@@ -68,7 +69,8 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await Should.ThrowAsync<HttpRequestException>(() => lost.WithPatience());
 
         HttpResponseMessage answer = null!;
-        await Eventually.BecomesTrueAsync(async () => (answer = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed instance has expired");
+        await Eventually.BecomesTrueAsync(
+            async () => (answer = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed instance has expired");
         answer.StatusCode.ShouldBe(HttpStatusCode.Created);
         answer.Headers.GetValues("Idempotent-Replayed").ShouldBe(["true"]);
         (await answer.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id.ShouldBe((await _database.UsersAsync()).ShouldHaveSingleItem().Id);

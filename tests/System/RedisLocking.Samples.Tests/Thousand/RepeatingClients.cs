@@ -44,7 +44,8 @@ internal sealed class RepeatingClients(CutSite site) : IDisposable
                     return (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id;
 
                 // Another attempt might still be running, or a killed instance might still hold the lock.
-                if (response.StatusCode == HttpStatusCode.ServiceUnavailable || (response.StatusCode == HttpStatusCode.Conflict && await response.ProblemTypeAsync() == Problems.InProgressType))
+                if (response.StatusCode == HttpStatusCode.ServiceUnavailable
+                    || (response.StatusCode == HttpStatusCode.Conflict && await response.ProblemTypeAsync() == Problems.InProgressType))
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)));
                     continue;

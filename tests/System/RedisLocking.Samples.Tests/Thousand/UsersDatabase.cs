@@ -37,7 +37,9 @@ internal sealed class UsersDatabase : IAsyncDisposable
     {
         IReadOnlyList<(string Server, long Stores)> waiting = [];
         await Eventually.BecomesTrueAsync(
-            async () => (waiting = await WaitingAsync()).Sum(server => server.Stores) >= count, $"{count} registrations are about to store", TimeSpan.FromMinutes(2));
+            async () => (waiting = await WaitingAsync()).Sum(server => server.Stores) >= count,
+            $"{count} registrations are about to store",
+            TimeSpan.FromMinutes(2));
         return waiting.MaxBy(server => server.Stores).Server[$"{_schema}-".Length..];
     }
 

@@ -52,7 +52,14 @@ public sealed class BankTests
         {
             var own = new Bank(store);
             for (var round = 0; round < 50; round++)
-                _ = (task + round) % 3 == 0 ? await own.MoveAsync("a", "b", 1) : task % 2 == 0 ? await own.SendAsync("a", "b", 1) : await own.SendAsync("b", "a", 1);
+            {
+                if ((task + round) % 3 == 0)
+                    await own.MoveAsync("a", "b", 1);
+                else if (task % 2 == 0)
+                    await own.SendAsync("a", "b", 1);
+                else
+                    await own.SendAsync("b", "a", 1);
+            }
         })));
 
         await bank.FinishAsync("a");
