@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace DocumentEditor.SignIn;
 
 /// <summary>
-/// A placeholder that provides NO real authentication. It trusts the name in the cookie, and gives the administrator role to the users in <see
-/// cref="EditorOptions.Administrators"/>. Replace it with your own authentication scheme.
+/// A placeholder that provides NO real authentication. It trusts the name in the cookie, and gives the administrator role to the users in
+/// <see cref="EditorOptions.Administrators"/>. Replace it with your own authentication scheme.
 /// </summary>
 public sealed class StandInAuthentication(
     IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, IOptions<EditorOptions> editor)

@@ -22,8 +22,8 @@ public sealed class UserName
     public string Typed { get; }
 
     /// <summary>
-    /// Gets the name in Unicode normalization form C, converted to uppercase and then to lowercase. Names that are equal under <see
-    /// cref="StringComparison.OrdinalIgnoreCase"/> therefore have the same value, as with the lock template's <c>lower</c> modifier.
+    /// Gets the name in Unicode normalization form C, converted to uppercase and then to lowercase. Names that are equal under
+    /// <see cref="StringComparison.OrdinalIgnoreCase"/> therefore have the same value, as with the lock template's <c>lower</c> modifier.
     /// </summary>
     public string Normalized { get; }
 
