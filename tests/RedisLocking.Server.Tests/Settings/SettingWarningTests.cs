@@ -22,8 +22,10 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
 
     public void Dispose() => _log.Dispose();
 
+    public static TheoryData<string, string> Spellings => SettingSpelling.Rows;
+
     [Theory]
-    [MemberData(nameof(SettingSpelling.Rows), MemberType = typeof(SettingSpelling))]
+    [MemberData(nameof(Spellings))]
     public async Task Service_reads_the_intended_value_or_reports_the_setting(string name, string value)
     {
         var spelling = SettingSpelling.Find(name, value);

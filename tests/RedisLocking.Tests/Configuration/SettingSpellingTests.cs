@@ -7,8 +7,10 @@ namespace RedisLocking.Tests.Configuration;
 [Tier.System]
 public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFixture<SpellingServerFixture>
 {
+    public static TheoryData<string, string> Spellings => SettingSpelling.Rows;
+
     [Theory]
-    [MemberData(nameof(SettingSpelling.Rows), MemberType = typeof(SettingSpelling))]
+    [MemberData(nameof(Spellings))]
     public async Task Library_reads_the_intended_value_or_reports_the_setting(string name, string value)
     {
         var spelling = SettingSpelling.Find(name, value);

@@ -17,8 +17,10 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
         ["Ttl"] = "--ttl",
     };
 
+    public static TheoryData<string, string> Spellings => SettingSpelling.Rows;
+
     [Theory]
-    [MemberData(nameof(SettingSpelling.Rows), MemberType = typeof(SettingSpelling))]
+    [MemberData(nameof(Spellings))]
     public async Task Cli_reads_the_intended_value_or_reports_the_option(string name, string value)
     {
         var spelling = SettingSpelling.Find(name, value);
