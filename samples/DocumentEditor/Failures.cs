@@ -15,7 +15,7 @@ public sealed class FailureMiddleware(RequestDelegate next, ILogger<FailureMiddl
         {
             await next(context);
         }
-        catch (Exception failure) when (!context.Response.HasStarted && ProblemOf(failure) is { } problem)
+        catch (Exception failure) when (!context.Response.HasStarted && GetProblem(failure) is { } problem)
         {
             logger.LogWarning(
                 "{Method} {Path} failed with status {Status}: {Failure}", context.Request.Method, context.Request.Path, problem.StatusCode, failure.Message);
@@ -23,7 +23,7 @@ public sealed class FailureMiddleware(RequestDelegate next, ILogger<FailureMiddl
         }
     }
 
-    private static ProblemHttpResult? ProblemOf(Exception failure) => failure switch
+    private static ProblemHttpResult? GetProblem(Exception failure) => failure switch
     {
         LockLostException => Problems.EditHasEnded(), // The lease expired, or the database rejected its fencing token.
         LockUnavailableException or TimeoutException or NpgsqlException { IsTransient: true } => Problems.Unavailable(),

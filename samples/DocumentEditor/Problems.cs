@@ -5,7 +5,7 @@ namespace DocumentEditor;
 /// <summary>Creates the error responses as problem details (RFC 9457). The page displays <c>detail</c> unchanged.</summary>
 public static class Problems
 {
-    public static ProblemHttpResult SomebodyElseEdits(string? editor) => Problem(StatusCodes.Status409Conflict,
+    public static ProblemHttpResult LockedByAnotherUser(string? editor) => Problem(StatusCodes.Status409Conflict,
         "Another user is editing", $"{editor ?? "Another user"} is editing this document.");
 
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>

@@ -3,9 +3,9 @@ namespace DuplicateRegistrations;
 /// <summary>Receives progress updates from the job.</summary>
 internal interface IJobProgress
 {
-    void Says(string sentence);
+    void ReportMessage(string message);
 
-    void WithoutLock(int usersDone);
+    void ReportWithoutLock(int usersDone);
 
-    void WithLock(int usersDone);
+    void ReportWithLock(int usersDone);
 }

@@ -12,8 +12,8 @@ internal static class Job
     /// <param name="cancellationToken">Cancels the job and stops its processes.</param>
     public static async Task<JobResult> RunAsync(JobOptions options, IJobProgress progress, CancellationToken cancellationToken)
     {
-        if (options.Redis is { } named)
-            return await RunAsync(options, progress, "Redis", $"Redis at {named}", named, cancellationToken);
+        if (options.Redis is { } configuredEndpoint)
+            return await RunAsync(options, progress, "Redis", $"Redis at {configuredEndpoint}", configuredEndpoint, cancellationToken);
 
         if (PrivateRedis.FindProgram() is { } program)
         {
@@ -32,12 +32,12 @@ internal static class Job
     }
 
     private static async Task<JobResult> RunAsync(
-        JobOptions options, IJobProgress progress, string server, string what, string endpoint, CancellationToken cancellationToken)
+        JobOptions options, IJobProgress progress, string server, string description, string endpoint, CancellationToken cancellationToken)
     {
-        progress.Says($"{what}; {options.Servers} API servers, each a process.");
+        progress.ReportMessage($"{description}; {options.Servers} API servers, each a process.");
         await using var redis = await SharedRedis.ConnectAsync(endpoint);
-        var without = await new RegistrationRun(options, redis, useLock: false, progress.WithoutLock).ExecuteAsync(cancellationToken);
-        var with = await new RegistrationRun(options, redis, useLock: true, progress.WithLock).ExecuteAsync(cancellationToken);
+        var without = await new RegistrationRun(options, redis, useLock: false, progress.ReportWithoutLock).ExecuteAsync(cancellationToken);
+        var with = await new RegistrationRun(options, redis, useLock: true, progress.ReportWithLock).ExecuteAsync(cancellationToken);
         return new JobResult(server, options.Servers, without, with);
     }
 }

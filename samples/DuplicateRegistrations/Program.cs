@@ -6,18 +6,18 @@ using DuplicateRegistrations.Reports;
 using Spectre.Console;
 using StackExchange.Redis;
 
-const int Success = 0, Failure = 1, WrongUsage = 2, Stopped = 130;
+const int Success = 0, Failure = 1, UsageError = 2, Stopped = 130;
 
 JobOptions options;
 try
 {
     options = CommandLineParser.Parse(args);
 }
-catch (UsageException wrong)
+catch (UsageException exception)
 {
-    Console.Error.WriteLine(wrong.Message);
+    Console.Error.WriteLine(exception.Message);
     Console.Error.WriteLine("--help lists the options.");
-    return WrongUsage;
+    return UsageError;
 }
 
 if (options.Help)
@@ -37,7 +37,7 @@ try
     else
         ConsoleReport.Write(AnsiConsole.Console, result);
 
-    return result.WithLock.IsAsItShouldBe ? Success : Failure;
+    return result.WithLock.IsCorrect ? Success : Failure;
 }
 catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
 {

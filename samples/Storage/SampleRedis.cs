@@ -14,10 +14,10 @@ public sealed class SampleRedis(IConnectionMultiplexer connection, KeySpace keys
     public async Task<T> CallAsync<T>(Func<IDatabase, Task<T>> call)
     {
         ArgumentNullException.ThrowIfNull(call);
-        var answer = await call(connection.GetDatabase()).WaitAsync(Deadline);
+        var result = await call(connection.GetDatabase()).WaitAsync(Deadline);
 
         // StackExchange.Redis 1.2 runs continuations on the thread that reads replies. Yield so that the caller doesn't block that thread.
         await Task.Yield();
-        return answer;
+        return result;
     }
 }

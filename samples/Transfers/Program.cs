@@ -20,31 +20,31 @@ if (args is [WorkerProcess.Verb, var server, var prefix, var seconds])
     return 0;
 }
 
-var length = TimeSpan.FromSeconds(args.Length > 1 ? double.Parse(args[1], CultureInfo.InvariantCulture) : 20);
-var mine = $"transfers-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+var duration = TimeSpan.FromSeconds(args.Length > 1 ? double.Parse(args[1], CultureInfo.InvariantCulture) : 20);
+var keyPrefix = $"transfers-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
 await using var redis = args.Length > 0
-    ? new RedisVersionedStore(new RedisStoreOptions { ConnectionString = args[0], KeyPrefix = mine, OperationDeadline = TimeSpan.FromSeconds(10) })
+    ? new RedisVersionedStore(new RedisStoreOptions { ConnectionString = args[0], KeyPrefix = keyPrefix, OperationDeadline = TimeSpan.FromSeconds(10) })
     : null;
 IVersionedStore store = redis is null ? new InMemoryVersionedStore() : redis;
 
 var bank = new Bank(store);
 var accounts = TransferWork.AccountNames;
 foreach (var account in accounts)
-    await bank.OpenAsync(account, TransferWork.FirstBalance);
+    await bank.OpenAsync(account, TransferWork.InitialBalance);
 var expected = (await bank.ReadAsync(accounts)).Total;
 
-using var crew = new Crew(args.Length > 0 ? args[0] : "", mine, time);
+using var workers = new WorkerPool(args.Length > 0 ? args[0] : "", keyPrefix, time);
 var working = redis is not null
-    ? crew.RunAsync(Processes, length, killEvery)
-    : Task.WhenAll(Enumerable.Range(0, Processes).Select(task => Task.Run(() => new TransferWork(store, $"task {task}").RunAsync(length, time))));
+    ? workers.RunAsync(Processes, duration, killEvery)
+    : Task.WhenAll(Enumerable.Range(0, Processes).Select(task => Task.Run(() => new TransferWork(store, $"task {task}").RunAsync(duration, time))));
 
 var snapshots = 0;
-var wrong = 0;
+var mismatches = 0;
 while (!working.IsCompleted)
 {
     var ledger = await bank.ReadAsync(accounts);
     if (ledger.Total != expected)
-        wrong++;
+        mismatches++;
     snapshots++;
 }
 
@@ -52,9 +52,9 @@ await working;
 foreach (var account in accounts)
     await bank.FinishAsync(account);
 var last = await bank.ReadAsync(accounts);
-var lines = await new OrderDesk(store).ReadAsync("audit");
+var lines = await new OrderStore(store).ReadAsync("audit");
 
-Console.WriteLine($"{last.Sent:N0} transfers in steps, about as many in one; {crew.Killed} processes killed.");
-Console.WriteLine($"The total was {expected:N0} in {snapshots - wrong:N0} of {snapshots:N0} snapshots, and is {last.Total:N0} now.");
+Console.WriteLine($"{last.Sent:N0} transfers in steps, about as many in one; {workers.Killed} processes killed.");
+Console.WriteLine($"The total was {expected:N0} in {snapshots - mismatches:N0} of {snapshots:N0} snapshots, and is {last.Total:N0} now.");
 Console.WriteLine($"All transfers arrived exactly once: {last.IsSettled}. The order has {lines.Count} lines.");
-return wrong == 0 && last.Total == expected && last.IsSettled ? 0 : 1;
+return mismatches == 0 && last.Total == expected && last.IsSettled ? 0 : 1;

@@ -26,7 +26,7 @@ public static class DistributedLockMigrationExtensions
     {
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentNullException.ThrowIfNull(old);
-        if (old is DistributedSynchronizationProvider adapter && adapter.IsOn(locks))
+        if (old is DistributedSynchronizationProvider adapter && adapter.Uses(locks))
         {
             throw new ArgumentException(
                 $"The old provider is a {nameof(DistributedSynchronizationProvider)} that uses the same locks. "

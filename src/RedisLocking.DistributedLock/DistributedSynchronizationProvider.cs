@@ -34,14 +34,14 @@ public sealed class DistributedSynchronizationProvider
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = locks;
-        var features = RedisProviders.Adopt(locks);
-        _options = options?.Ttl is { } expiry ? options with { Ttl = features.NearestTtl(expiry) } : options;
+        var features = AdapterProviders.PrepareForMigration(locks);
+        _options = options?.Ttl is { } expiry ? options with { Ttl = features.ClampTtl(expiry) } : options;
         _time = timeProvider ?? TimeProvider.System;
     }
 
     /// <summary>Creates an exclusive lock that is backed by <see cref="ILockProvider.Mutex"/>.</summary>
     /// <param name="name">Any string. If it isn't a valid <see cref="LockName"/>, the lock name is derived from its prefix and its hash.</param>
-    public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(NameOf(name), _options), _time);
+    public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(ToLockName(name), _options), _time);
 
     /// <summary>Creates a reader-writer lock that is backed by <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
     /// <inheritdoc cref="CreateLock"/>
@@ -50,7 +50,7 @@ public sealed class DistributedSynchronizationProvider
     /// <summary>Creates a reader-writer lock in which one reader at a time can upgrade to a write lock.</summary>
     /// <param name="name">Any string. An upgradeable reader also holds the mutex that has this name with the suffix <c>/upgradeable</c>.</param>
     public IDistributedUpgradeableReaderWriterLock CreateUpgradeableReaderWriterLock(string name) =>
-        new ReaderWriterLockAdapter(_locks, NameOf(name), _options, _time);
+        new ReaderWriterLockAdapter(_locks, ToLockName(name), _options, _time);
 
     /// <summary>Creates a semaphore that is backed by <see cref="ILockProvider.Semaphore"/>.</summary>
     /// <param name="name">Any string.</param>
@@ -58,13 +58,13 @@ public sealed class DistributedSynchronizationProvider
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="maxCount"/> is less than 1.</exception>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount)
     {
-        var lockName = NameOf(name);
+        var lockName = ToLockName(name);
         if (maxCount < 1)
             throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, $"The {nameof(maxCount)} of semaphore '{lockName}' must be at least 1.");
         return new SemaphoreAdapter(_locks.Semaphore(lockName, Math.Min(maxCount, ILockProvider.MaxPermits), _options), maxCount, _time);
     }
 
-    internal bool IsOn(ILockProvider locks) => _locks == locks;
+    internal bool Uses(ILockProvider locks) => _locks == locks;
 
-    private static LockName NameOf(string name) => OldNames.ToLockName(name ?? throw new ArgumentNullException(nameof(name)));
+    private static LockName ToLockName(string name) => OldNames.ToLockName(name ?? throw new ArgumentNullException(nameof(name)));
 }

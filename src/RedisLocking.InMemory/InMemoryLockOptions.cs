@@ -39,12 +39,12 @@ public sealed class InMemoryLockOptions
     public bool? DevelopmentHelp { get; set; }
 
     /// <summary>Returns an error message that identifies the invalid option, or null if all options are valid.</summary>
-    internal string? FindMistake()
+    internal string? Validate()
     {
         if (Ttl < LeaseOptions.MinTtl || Ttl > LeaseOptions.MaxTtl)
             return $"{nameof(InMemoryLockOptions)}.{nameof(Ttl)} must be between 100 ms and 24 h; it is {Ttl}.";
         if (MaxHold < LeaseOptions.MinTtl)
             return $"{nameof(InMemoryLockOptions)}.{nameof(MaxHold)} must be at least 100 ms; it is {MaxHold}.";
-        return DeadlockOptionsRules.FindMistake(Deadlocks) is { } mistake ? $"{nameof(InMemoryLockOptions)}.{mistake}" : null;
+        return DeadlockOptionsRules.Validate(Deadlocks) is { } error ? $"{nameof(InMemoryLockOptions)}.{error}" : null;
     }
 }

@@ -41,18 +41,18 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     public InMemoryLockProvider(InMemoryLockOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
     {
         options ??= new InMemoryLockOptions();
-        if (options.FindMistake() is { } mistake)
-            throw new ArgumentException(mistake, nameof(options));
+        if (options.Validate() is { } error)
+            throw new ArgumentException(error, nameof(options));
 
         var logger = new IsolatedLogger(loggerFactory?.CreateLogger(LockLog.Category));
-        _defaults = LeaseTerms.Of(options.Ttl, options.MaxHold);
+        _defaults = LeaseTerms.Create(options.Ttl, options.MaxHold);
         _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {
             Rules = new FlowRules(options.Deadlocks, logger, options.DevelopmentHelp == true ? new FlowWatch(logger.OppositeOrders) : null),
         };
         Administration = new InMemoryAdministration(_table);
         _jobs = new InMemoryJobRecords(_table, _table.Time);
-        Answers = new InMemoryAnswerStore(timeProvider ?? TimeProvider.System);
+        Answers = new InMemoryResponseStore(timeProvider ?? TimeProvider.System);
     }
 
     /// <summary>Gets the service that inspects and force-releases the locks of this provider.</summary>
@@ -62,28 +62,28 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     public IAnswerStore Answers { get; }
 
     object? IServiceProvider.GetService(Type serviceType) =>
-        new ProviderFeatures { Administration = Administration, Answers = Answers, Jobs = _jobs }.GetService(serviceType);
+        new ProviderFeatures { Administration = Administration, ResponseStore = Answers, Jobs = _jobs }.GetService(serviceType);
 
     /// <inheritdoc/>
-    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => Lock(name, LockRequest.Mutex, options);
+    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => CreateLock(name, LockRequest.Mutex, options);
 
     /// <inheritdoc/>
-    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => Lock(name, LockRequest.Read, options);
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => CreateLock(name, LockRequest.Read, options);
 
     /// <inheritdoc/>
-    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => Lock(name, LockRequest.Write, options);
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => CreateLock(name, LockRequest.Write, options);
 
     /// <inheritdoc/>
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(name);
         PermitCount.ThrowIfOutOfRange(permits, name);
-        return Lock(name, LockRequest.PermitOf(permits), options);
+        return CreateLock(name, LockRequest.ForSemaphore(permits), options);
     }
 
     /// <inheritdoc/>
     public IElection Election(LockName name, LeaseOptions? options = null) =>
-        new InMemoryElection(Lock(name, LockRequest.Leader, ElectionOptions.Checked(name, options)), _table);
+        new InMemoryElection(CreateLock(name, LockRequest.Leader, ElectionOptions.Validate(name, options)), _table);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _table.Time);
@@ -91,7 +91,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<InMemoryLock, LockTable>(locks, _table, static (part, table) => part.IsOf(table) && part.Terms.Session is null);
+        var parts = JointParts.Flatten<InMemoryLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table) && part.Terms.Session is null);
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
         return parts is [var only] ? only : new InMemoryJointLock(parts, _table);
     }
@@ -133,7 +133,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     private InMemoryDetachedLease Attach(DetachedGrant grant) =>
         grant.IsLeadership ? new InMemoryDetachedLeadership(grant, _table) : new InMemoryDetachedLease(grant, _table);
 
-    private InMemoryLock Lock(LockName name, LockRequest request, LeaseOptions? options)
+    private InMemoryLock CreateLock(LockName name, LockRequest request, LeaseOptions? options)
     {
         ArgumentNullException.ThrowIfNull(name);
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
@@ -142,7 +142,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
 
     // Tests that share a database often start new fake clocks at the same time. They would then reuse fencing tokens, which the fence in
     // the database rejects.
-    internal InMemoryLockProvider ServingIn(IServiceProvider services)
+    internal InMemoryLockProvider ConfigureFor(IServiceProvider services)
     {
         if (services.GetService(typeof(FencedDatabase)) is not null)
             _table.ContinueTokens();

@@ -105,7 +105,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         IMeterFactory? meterFactory)
     {
         TimeProvider = timeProvider ?? TimeProvider.System;
-        SerializerOptions = JsonSettings.Frozen(options.SerializerOptions);
+        SerializerOptions = JsonSettings.CreateReadOnlyCopy(options.SerializerOptions);
         var clock = new MonotonicClock(TimeProvider);
         _connection = connect(clock, new IsolatedLogger(loggerFactory?.CreateLogger(LogCategory)));
         _connection.WarnOfEviction("versioned values, or the records that prevent a retried request from running twice");
@@ -115,7 +115,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         _calls = new StoreCalls(_runner, _keys, _metrics, options.OperationDeadline);
         _listing = new EntryListing(_calls, new KeyScan(_runner, options.OperationDeadline), _keys, _connection.Cluster);
         _history = new RedisStoreHistory(_calls, _keys, _connection, clock, _metrics);
-        _endedLeases = new EndedLeases(_history.RemoveEndedAsync);
+        _endedLeases = new EndedLeases(_history.RemoveExpiredAsync);
     }
 
     /// <inheritdoc/>
@@ -137,13 +137,13 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         var encoded = new EncodedTransaction(request, _keys, _connection.Database);
         if (encoded.MissingSlotLeases.Count > 0)
         {
-            await SessionLifetimes.TakeAsync(encoded.MissingSlotLeases, request.FirstKey, cancellationToken).ConfigureAwait(false);
+            await SessionLifetimes.AcquireSlotLeasesAsync(encoded.MissingSlotLeases, request.FirstKey, cancellationToken).ConfigureAwait(false);
             encoded = new EncodedTransaction(request, _keys, _connection.Database);
         }
 
-        var answer = await _calls.RunAsync(new TransactionCall(request, encoded), cancellationToken).ConfigureAwait(false);
-        _endedLeases.Follow(encoded.Lifetimes);
-        return TransactionAnswer.Read(answer, request, encoded.Keys);
+        var reply = await _calls.RunAsync(new TransactionCall(request, encoded), cancellationToken).ConfigureAwait(false);
+        _endedLeases.Track(encoded.Lifetimes);
+        return TransactionReplyReader.Read(reply, request, encoded.Keys);
     }
 
     /// <inheritdoc/>
@@ -157,7 +157,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     /// <inheritdoc/>
     public ISequence Sequence(string name, SequenceOptions? options = null)
     {
-        EntryNames.ThrowIfNoName(name);
+        EntryNames.ThrowIfInvalidSequenceName(name);
         ObjectDisposedException.ThrowIf(_disposed, this);
         return new RedisSequence(_keys.Sequence(name), options, _calls);
     }

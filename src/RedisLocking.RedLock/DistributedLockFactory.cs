@@ -24,13 +24,13 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     // RedLock.net makes three attempts, with two random pauses of up to 400 ms.
     internal static readonly TimeSpan AverageRetryDuration = TimeSpan.FromMilliseconds(400);
 
-    private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MinRetryTime = TimeSpan.FromMilliseconds(10);
 
     // The maximum due time of a timer. A longer wait is treated as infinite.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(int.MaxValue);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(int.MaxValue);
 
     // If a wait is overdue by this much real time, the provider is assumed to use a frozen test clock.
-    private static readonly TimeSpan StoppedClock = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FrozenClockTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILockProvider _locks;
     private readonly ProviderFeatures _features;
@@ -44,7 +44,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = locks;
-        _features = RedisProviders.Adopt(locks);
+        _features = AdapterProviders.PrepareForMigration(locks);
         _time = timeProvider ?? TimeProvider.System;
     }
 
@@ -58,7 +58,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// a call's retry time are zero, the call makes a single attempt.
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative or greater than 1 minute.</exception>
-    public TimeSpan DefaultWait { get; init => field = CheckDefaultWait(value, nameof(value)); } = AverageRetryDuration;
+    public TimeSpan DefaultWait { get; init => field = ValidateDefaultWait(value, nameof(value)); } = AverageRetryDuration;
 
     /// <summary>Acquires the lock if it becomes available within <see cref="DefaultWait"/>.</summary>
     /// <param name="resource">Any string. If it isn't a valid <see cref="LockName"/>, the lock name is derived from its prefix and its hash.</param>
@@ -84,12 +84,12 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         ArgumentNullException.ThrowIfNull(resource);
-        var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _features.NearestTtl(expiryTime) });
+        var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _features.ClampTtl(expiryTime) });
         var token = cancellationToken ?? CancellationToken.None;
         if (UsesOnlyDefaultWait(waitTime, retryTime))
             return AcquireWithDefaultWaitAsync(mutex, token);
 
-        return AcquireAsync(mutex, GetTotalWait(waitTime), retryTime < ShortestRetry ? ShortestRetry : retryTime, token);
+        return AcquireAsync(mutex, GetTotalWait(waitTime), retryTime < MinRetryTime ? MinRetryTime : retryTime, token);
     }
 
     /// <summary>Synchronously acquires the lock if it becomes available within <see cref="DefaultWait"/>.</summary>
@@ -105,11 +105,11 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// <summary>Prevents the factory from creating more locks. Locks that are already held remain held until they're disposed.</summary>
     public void Dispose() => _isDisposed = true;
 
-    internal static TimeSpan CheckDefaultWait(TimeSpan wait, string parameter) => wait >= TimeSpan.Zero && wait <= TimeSpan.FromMinutes(1)
+    internal static TimeSpan ValidateDefaultWait(TimeSpan wait, string parameter) => wait >= TimeSpan.Zero && wait <= TimeSpan.FromMinutes(1)
         ? wait
         : throw new ArgumentOutOfRangeException(parameter, wait, $"{nameof(DefaultWait)} must be between 0 and 1 min.");
 
-    internal bool IsOn(ILockProvider locks) => _locks == locks;
+    internal bool Uses(ILockProvider locks) => _locks == locks;
 
     private bool UsesOnlyDefaultWait(TimeSpan waitTime, TimeSpan retryTime)
     {
@@ -123,7 +123,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         // RedLock.net can start its last three attempts just before the wait time elapses. In-memory locks don't imitate that, because a test
         // with a fake clock advances it by exactly the wait time.
         var extraWait = _features.IsInRedis ? DefaultWait : TimeSpan.Zero;
-        return waitTime > LongestWait - extraWait ? Timeout.InfiniteTimeSpan : waitTime + extraWait;
+        return waitTime > MaxWait - extraWait ? Timeout.InfiniteTimeSpan : waitTime + extraWait;
     }
 
     private async Task<IRedLock> AcquireAsync(IDistributedLock mutex, TimeSpan waitTime, TimeSpan retryTime, CancellationToken cancellationToken)
@@ -133,13 +133,13 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         {
             try
             {
-                var lease = await mutex.TryAcquireAsync(wait.Left, cancellationToken).ConfigureAwait(false);
-                return Outcome(mutex, lease);
+                var lease = await mutex.TryAcquireAsync(wait.Remaining, cancellationToken).ConfigureAwait(false);
+                return ToRedLock(mutex, lease);
             }
             catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)
             {
-                if (wait.Left != Timeout.InfiniteTimeSpan && wait.Left <= retryTime)
-                    return new RefusedRedLock(mutex.Name, RedLockStatus.NoQuorum);
+                if (wait.Remaining != Timeout.InfiniteTimeSpan && wait.Remaining <= retryTime)
+                    return new FailedRedLock(mutex.Name, RedLockStatus.NoQuorum);
             }
 
             await Task.Delay(retryTime, _time, cancellationToken).ConfigureAwait(false);
@@ -160,22 +160,22 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
             {
                 var attempt = mutex.TryAcquireAsync(DefaultWait, realTime?.Token ?? cancellationToken);
                 if (!attempt.IsCompleted)
-                    realTime?.CancelAfter(DefaultWait + StoppedClock);
+                    realTime?.CancelAfter(DefaultWait + FrozenClockTimeout);
                 var lease = await attempt.ConfigureAwait(false);
-                return Outcome(mutex, lease);
+                return ToRedLock(mutex, lease);
             }
-            catch (Exception refusal) when (refusal is (LockOrderException or OperationCanceledException) && !cancellationToken.IsCancellationRequested)
+            catch (Exception exception) when (exception is (LockOrderException or OperationCanceledException) && !cancellationToken.IsCancellationRequested)
             {
                 var lease = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
-                return Outcome(mutex, lease);
+                return ToRedLock(mutex, lease);
             }
         }
         catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)
         {
-            return new RefusedRedLock(mutex.Name, RedLockStatus.NoQuorum);
+            return new FailedRedLock(mutex.Name, RedLockStatus.NoQuorum);
         }
     }
 
-    private IRedLock Outcome(IDistributedLock mutex, ILockLease? lease) =>
-        lease is null ? new RefusedRedLock(mutex.Name, RedLockStatus.Conflicted) : new AcquiredRedLock(mutex, lease, _time);
+    private IRedLock ToRedLock(IDistributedLock mutex, ILockLease? lease) =>
+        lease is null ? new FailedRedLock(mutex.Name, RedLockStatus.Conflicted) : new AcquiredRedLock(mutex, lease, _time);
 }

@@ -26,7 +26,7 @@ public static class RedLockMigrationExtensions
     {
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentNullException.ThrowIfNull(old);
-        if (old is DistributedLockFactory adapter && adapter.IsOn(locks))
+        if (old is DistributedLockFactory adapter && adapter.Uses(locks))
         {
             throw new ArgumentException(
                 $"The old factory is a {nameof(DistributedLockFactory)} that uses the same locks. "

@@ -78,7 +78,7 @@ internal static class LockService
         services.AddOptions<HostOptions>().Configure<IOptions<ServiceOptions>>((host, service) => host.ShutdownTimeout = service.Value.DrainDelay + LastRequests);
 
         services.AddSingleton<ApiKeyRing>();
-        services.AddSingleton<ForeignPages>();
+        services.AddSingleton<CrossOriginGuard>();
         services.AddHostedService<ApiKeysFile>();
 
         // AddAuthentication would bring Data Protection, which writes keys that nothing uses, and warns on a read-only disk.
@@ -95,15 +95,15 @@ internal static class LockService
         services.AddSingleton<WaitingRequests>();
         services.AddSingleton<Cleanups>();
         services.AddHostedService(provider => provider.GetRequiredService<Cleanups>());
-        services.AddSingleton<UnusedGrants>();
-        services.AddSingleton<Acquiring>();
-        services.AddSingleton<RepeatableRelease>();
+        services.AddSingleton<UnusedLeases>();
+        services.AddSingleton<AcquireHandler>();
+        services.AddSingleton<IdempotentRelease>();
         services.AddSingleton<ForcedReleases>();
         services.AddSingleton<LeaderStream>();
         services.AddSingleton<ChangeStream>();
-        services.AddSingleton<IdempotentAcquires>();
-        services.AddLockObserver<GrantRecords>();
-        services.AddHostedService(provider => provider.GetRequiredService<GrantRecords>());
+        services.AddSingleton<IdempotentAcquireHandler>();
+        services.AddLockObserver<RecordCompactor>();
+        services.AddHostedService(provider => provider.GetRequiredService<RecordCompactor>());
         services.AddLockObserver<EventFeed>();
         services.AddLockObserver<EventHistory>();
         services.AddLockObserver<ContentionTable>();
@@ -131,9 +131,9 @@ internal static class LockService
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
         {
             // The framework's own responses get the code that belongs to their status.
-            if (problem.ProblemDetails.Type?.StartsWith(ProblemCodes.TypeOf(""), StringComparison.Ordinal) != true)
-                problem.ProblemDetails.Type = ProblemCodes.TypeOf(ProblemCodes.OfStatus(problem.HttpContext.Response.StatusCode));
-            problem.ProblemDetails.Detail ??= AccessDetail.Of(problem.HttpContext) ?? ProblemCodes.DetailOfStatus(problem.HttpContext.Response.StatusCode);
+            if (problem.ProblemDetails.Type?.StartsWith(ProblemCodes.GetTypeUri(""), StringComparison.Ordinal) != true)
+                problem.ProblemDetails.Type = ProblemCodes.GetTypeUri(ProblemCodes.FromStatus(problem.HttpContext.Response.StatusCode));
+            problem.ProblemDetails.Detail ??= AccessDetail.Find(problem.HttpContext) ?? ProblemCodes.GetDefaultDetail(problem.HttpContext.Response.StatusCode);
         });
         services.AddExceptionHandler<ServiceExceptionHandler>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
@@ -146,7 +146,7 @@ internal static class LockService
         builder.Services.AddSingleton<LockMetrics>(); // The factory gives it the instruments of the engine.
         builder.Services.AddSingleton(provider => new MetricListener(MeteredSources.Meters, provider.GetRequiredService<IMeterFactory>()));
         builder.Services.AddOtlpExport(builder.Configuration);
-        var port = MetricsPort.Of(builder.Configuration);
+        var port = MetricsPort.FindPort(builder.Configuration);
         if (port is { } own)
             builder.ListenOn(own);
         return port;
@@ -162,7 +162,7 @@ internal static class LockService
     private static void UsePipeline(WebApplication app)
     {
         app.Use(app.Services.GetRequiredService<ServiceMetrics>().CountUnavailableAsync);
-        app.Use(app.Services.GetRequiredService<Draining>().SendAwayAsync);
+        app.Use(app.Services.GetRequiredService<Draining>().CloseConnectionsAsync);
         app.UseExceptionHandler();
         app.UseStatusCodePages();
         if (app.Services.GetRequiredService<IOptions<ServiceOptions>>().Value.PathBase is { Length: > 0 } path)
@@ -171,8 +171,8 @@ internal static class LockService
         app.UseAuthentication();
         app.UseRateLimiter();
         app.UseAuthorization();
-        app.Use(app.Services.GetRequiredService<ForeignPages>().RefuseAsync);
-        app.Use(app.Services.GetRequiredService<UnreadInput>().PointOutAsync);
+        app.Use(app.Services.GetRequiredService<CrossOriginGuard>().InvokeAsync);
+        app.Use(app.Services.GetRequiredService<UnreadInput>().InvokeAsync);
 
         var api = app.MapGroup("/v1").WithMetadata(new QueryNames());
         api.MapLocks();
@@ -201,14 +201,14 @@ internal static class LockService
             app.Logger.UnknownSetting(name);
         foreach (var warning in warnings)
             app.Logger.SuspiciousSetting(warning);
-        foreach (var doubt in app.Services.GetRequiredService<ApiKeyRing>().Doubts)
-            app.Logger.ApiKeysDoubtful(doubt);
+        foreach (var doubt in app.Services.GetRequiredService<ApiKeyRing>().Warnings)
+            app.Logger.ApiKeyWarning(doubt);
         if (!app.Services.GetRequiredService<StoreKind>().IsRedis)
             LogInMemory(app);
         else if (SimilarSettings.GetPrefixWarning(app.Configuration) is { } prefixWarning)
             app.Logger.SuspiciousSetting(prefixWarning);
-        if (app.Services.GetRequiredService<ApiKeyRing>().IsOpen)
-            app.Logger.IsOpen();
+        if (app.Services.GetRequiredService<ApiKeyRing>().AllowsAnonymous)
+            app.Logger.AnonymousAccessAllowed();
     }
 
     private static void LogInMemory(WebApplication app)

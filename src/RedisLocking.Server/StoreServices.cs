@@ -69,7 +69,7 @@ internal static class StoreServices
 
     private static void AddReserve(this IServiceCollection services, string text, bool isRedis)
     {
-        var limit = MemoryLimit.Parse(text) ?? throw OwnSettings.Wrong([$"{MemoryLimit.Name} must be {MemoryLimit.Form}; it is '{text}'."]);
+        var limit = MemoryLimit.Parse(text) ?? throw OwnSettings.Wrong([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
         if (!isRedis)
             throw OwnSettings.Wrong([$"{MemoryLimit.Name} is set, but {Section}:{nameof(RedisLockOptions.ConnectionString)} is not. It limits only the memory of Redis."]);
         services.AddSingleton(limit);

@@ -11,7 +11,7 @@ public sealed partial class TestLocks
     /// </summary>
     /// <param name="name">The name of the lock.</param>
     /// <returns>An object that releases the lock to the next waiter when it's disposed.</returns>
-    public IDisposable Hold(LockName name) => _store.Faults.Add(new HoldFault(Checked(name), _store.Faults));
+    public IDisposable Hold(LockName name) => _store.Faults.Add(new HoldFault(Validate(name), _store.Faults));
 
     /// <summary>Simulates another holder of every lock. See <see cref="Hold(LockName)"/>.</summary>
     public IDisposable Hold() => _store.Faults.Add(new HoldFault(null, _store.Faults));
@@ -23,7 +23,7 @@ public sealed partial class TestLocks
     /// </summary>
     /// <param name="name">The name of the lock.</param>
     /// <returns>An object that stops the outage when it's disposed.</returns>
-    public IDisposable Fail(LockName name) => _store.Faults.Add(new OutageFault(Checked(name), _store.Faults));
+    public IDisposable Fail(LockName name) => _store.Faults.Add(new OutageFault(Validate(name), _store.Faults));
 
     /// <summary>Simulates a store outage for all locks. See <see cref="Fail(LockName)"/>.</summary>
     public IDisposable Fail() => _store.Faults.Add(new OutageFault(null, _store.Faults));
@@ -36,7 +36,7 @@ public sealed partial class TestLocks
     /// <exception cref="InvalidOperationException">The lock is not held, so the call would test nothing. The message lists the held locks.</exception>
     public void Lose(LockName name)
     {
-        Checked(name);
+        Validate(name);
         if (LoseWhere(held => held == name))
             return;
 
@@ -58,7 +58,7 @@ public sealed partial class TestLocks
     /// </summary>
     /// <param name="name">The name of the lock.</param>
     /// <returns>An object that removes the fault when it's disposed.</returns>
-    public IDisposable LoseWhenGranted(LockName name) => _store.Faults.Add(new LossFault(Checked(name), _store.Faults));
+    public IDisposable LoseWhenGranted(LockName name) => _store.Faults.Add(new LossFault(Validate(name), _store.Faults));
 
     /// <summary>Causes every lease on any lock to be lost as soon as it's acquired. See <see cref="LoseWhenGranted(LockName)"/>.</summary>
     public IDisposable LoseWhenGranted() => _store.Faults.Add(new LossFault(null, _store.Faults));
@@ -69,28 +69,28 @@ public sealed partial class TestLocks
     /// </summary>
     /// <param name="name">The name of the lock. Election campaigns are never victims, so they continue to wait.</param>
     /// <returns>An object that releases the lock when it's disposed.</returns>
-    public IDisposable Deadlock(LockName name) => _store.Faults.Add(new HoldFault(Checked(name), _store.Faults) { IsDeadlock = true });
+    public IDisposable Deadlock(LockName name) => _store.Faults.Add(new HoldFault(Validate(name), _store.Faults) { IsDeadlock = true });
 
     /// <summary>Simulates a slow store by delaying each acquisition and release of the lock, according to the clock of this object.</summary>
     /// <param name="name">The name of the lock.</param>
     /// <param name="delay">The delay, which must not be negative. It counts toward the wait for the lock.</param>
     /// <returns>An object that removes the delay when it's disposed.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="delay"/> is negative.</exception>
-    public IDisposable Delay(LockName name, TimeSpan delay) => _store.Faults.Add(new DelayFault(Checked(name), Checked(delay), _store.Faults));
+    public IDisposable Delay(LockName name, TimeSpan delay) => _store.Faults.Add(new DelayFault(Validate(name), Validate(delay), _store.Faults));
 
     /// <summary>Simulates a slow store for all locks. See <see cref="Delay(LockName, TimeSpan)"/>.</summary>
     /// <inheritdoc cref="Delay(LockName, TimeSpan)"/>
-    public IDisposable Delay(TimeSpan delay) => _store.Faults.Add(new DelayFault(null, Checked(delay), _store.Faults));
+    public IDisposable Delay(TimeSpan delay) => _store.Faults.Add(new DelayFault(null, Validate(delay), _store.Faults));
 
     private bool LoseWhere(Func<LockName, bool> matches) => _store.Lose(hold => matches(hold.Name), "the test revoked it");
 
-    private static LockName Checked(LockName name)
+    private static LockName Validate(LockName name)
     {
         ArgumentNullException.ThrowIfNull(name);
         return name;
     }
 
-    private static TimeSpan Checked(TimeSpan delay)
+    private static TimeSpan Validate(TimeSpan delay)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         return delay;

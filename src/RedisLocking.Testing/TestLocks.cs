@@ -48,12 +48,12 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// <exception cref="ArgumentException">An option is out of range. The message identifies it.</exception>
     public TestLocks(TimeProvider? timeProvider, DeadlockOptions deadlocks, ILoggerFactory? loggerFactory = null)
     {
-        if (DeadlockOptionsRules.FindMistake(deadlocks) is { } mistake)
-            throw new ArgumentException(mistake, nameof(deadlocks));
+        if (DeadlockOptionsRules.Validate(deadlocks) is { } error)
+            throw new ArgumentException(error, nameof(deadlocks));
 
         _store = new TestStore(timeProvider ?? TimeProvider.System, deadlocks, loggerFactory ?? NullLoggerFactory.Instance);
         Administration = new TestAdministration(_store);
-        Answers = new TestAnswerStore(_store);
+        Answers = new TestResponseStore(_store);
     }
 
     /// <summary>Gets all events so far, in order. The holder that <see cref="Hold(LockName)"/> simulates doesn't produce events.</summary>
@@ -86,32 +86,32 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     public IAnswerStore Answers { get; }
 
     object? IServiceProvider.GetService(Type serviceType) =>
-        new ProviderFeatures { Administration = Administration, Answers = Answers, Jobs = new TestJobRecords(_store) }.GetService(serviceType);
+        new ProviderFeatures { Administration = Administration, ResponseStore = Answers, Jobs = new TestJobRecords(_store) }.GetService(serviceType);
 
-    private InMemoryLockProvider Inside
+    private InMemoryLockProvider Inner
     {
         get
         {
             ObjectDisposedException.ThrowIf(_store.IsDisposed, this);
-            return _store.Inside;
+            return _store.Inner;
         }
     }
 
     /// <inheritdoc/>
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) =>
-        Lock(Inside.Mutex(name, ForInside(options)), null, options);
+        CreateLock(Inner.Mutex(name, ToInnerOptions(options)), null, options);
 
     /// <inheritdoc/>
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) =>
-        Lock(Inside.ReadLock(name, ForInside(options)), Inside.WriteLock(name), options);
+        CreateLock(Inner.ReadLock(name, ToInnerOptions(options)), Inner.WriteLock(name), options);
 
     /// <inheritdoc/>
     public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) =>
-        Lock(Inside.WriteLock(name, ForInside(options)), null, options);
+        CreateLock(Inner.WriteLock(name, ToInnerOptions(options)), null, options);
 
     /// <inheritdoc/>
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) =>
-        Lock(Inside.Semaphore(name, permits, ForInside(options)), null, options, isSemaphore: true);
+        CreateLock(Inner.Semaphore(name, permits, ToInnerOptions(options)), null, options, isSemaphore: true);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -120,21 +120,21 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// </remarks>
     public IElection Election(LockName name, LeaseOptions? options = null)
     {
-        var inside = ForInside(ElectionOptions.Checked(name, options));
-        var provider = Inside;
-        return new TestElection(provider.Election(name, inside).Name, () => provider.Election(name, inside), options?.MaxHold, _store);
+        var inner = ToInnerOptions(ElectionOptions.Validate(name, options));
+        var provider = Inner;
+        return new TestElection(provider.Election(name, inner).Name, () => provider.Election(name, inner), options?.MaxHold, _store);
     }
 
     /// <inheritdoc/>
     /// <remarks>The record of a job has the same delays and outages as its mutex.</remarks>
-    public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), JobRecords.Of(this), options, _store.Time);
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), JobRecords.From(this), options, _store.Time);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<TestLock, TestStore>(locks, _store, static (part, store) => part.IsOf(store) && part.Session is null);
+        var parts = JointParts.Flatten<TestLock, TestStore>(locks, _store, static (part, store) => part.BelongsTo(store) && part.Session is null);
         ObjectDisposedException.ThrowIf(_store.IsDisposed, this);
-        return parts is [var only] ? only : new TestJointLock(parts, _store.Inside.AllOf([.. parts.Select(part => part.Inside)]), _store);
+        return parts is [var only] ? only : new TestJointLock(parts, _store.Inner.AllOf([.. parts.Select(part => part.Inner)]), _store);
     }
 
     /// <inheritdoc/>
@@ -151,7 +151,7 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// <see cref="Lose()"/> revokes its leases but leaves the session open.
     /// </remarks>
     public async ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
-        new TestSession(await Inside.OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false), Inside, _store);
+        new TestSession(await Inner.OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false), Inner, _store);
 
     /// <inheritdoc/>
     public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) =>
@@ -173,11 +173,11 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     private TestDetachedLease Attach(DetachedGrant grant) =>
         grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);
 
-    private TestLock Lock(IDistributedLock inside, IDistributedLock? excluding, LeaseOptions? options, bool isSemaphore = false) =>
-        new(inside, excluding ?? inside, options?.MaxHold, isSemaphore, _store) { SharesHeld = options is { ShareHeld: true } };
+    private TestLock CreateLock(IDistributedLock inner, IDistributedLock? conflictingLock, LeaseOptions? options, bool isSemaphore = false) =>
+        new(inner, conflictingLock ?? inner, options?.MaxHold, isSemaphore, _store) { SharesHeld = options is { ShareHeld: true } };
 
     // This provider enforces MaxHold and ShareHeld itself, so they are removed from the inner options. The TTL is still reduced to MaxHold.
-    private static LeaseOptions? ForInside(LeaseOptions? options)
+    private static LeaseOptions? ToInnerOptions(LeaseOptions? options)
     {
         if (options?.MaxHold is not { } maxHold)
             return options is { ShareHeld: true } ? options with { ShareHeld = false } : options;
@@ -186,10 +186,10 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
         return options with { Ttl = maxHold < ttl ? maxHold : ttl, MaxHold = null, ShareHeld = false };
     }
 
-    internal static TestLocks For(IServiceProvider services)
+    internal static TestLocks Create(IServiceProvider services)
     {
         var locks = new TestLocks((TimeProvider?)services.GetService(typeof(TimeProvider)));
-        locks.Inside.ServingIn(services);
+        locks.Inner.ConfigureFor(services);
         return locks;
     }
 }

@@ -41,16 +41,16 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     public int Stripes { get; init; } = 64;
 
     /// <summary>Gets the lease settings for callers that don't specify any.</summary>
-    public LeaseTerms Defaults { get; } = LeaseTerms.Of(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);
+    public LeaseTerms Defaults { get; } = LeaseTerms.Create(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);
 
     /// <summary>Creates the host for the provider's leases.</summary>
     /// <param name="connection">The connection to the Redis server that stores the locks, or null for a quorum.</param>
-    public LeaseHost NewHost(RedisConnection? connection) => new(Clock, Metrics, Logger)
+    public LeaseHost CreateHost(RedisConnection? connection) => new(Clock, Metrics, Logger)
     {
         Connection = connection,
         ReleasesInBackground = options.ReleaseInBackground,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
-        Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? NewWatch() : null),
+        Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? CreateWatch() : null),
     };
 
     /// <summary>Waits for queued log entries and measurements. The timeout is in real time, because an injected clock might be paused.</summary>
@@ -60,5 +60,5 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         await flushed.WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private FlowWatch NewWatch() => new((held, asked, site, otherSite) => Logger.OppositeOrders(held, asked, site, otherSite));
+    private FlowWatch CreateWatch() => new((held, requested, site, otherSite) => Logger.OppositeOrders(held, requested, site, otherSite));
 }

@@ -54,10 +54,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     private readonly MutexKind _mutex;
     private readonly LockStore _permits;
     private readonly ReadWriteLocks _readWrite;
-    private readonly SemaphoreSizes _sizes;
+    private readonly PermitCountMismatchLog _permitMismatchLog;
     private readonly JointCalls _joint;
-    private readonly ForcedHolds _forcedHolds;
-    private readonly ForcedChannel _forced;
+    private readonly ForcedReleaseHandler _forcedReleaseHandler;
+    private readonly ForcedReleaseChannel _forcedChannel;
     private readonly ElectionKind _election;
     private readonly ElectionObservers _observers = new();
     private readonly RedisSessions _sessions;
@@ -72,7 +72,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     /// <exception cref="ArgumentException">An option is missing or out of range. The message identifies the option.</exception>
     public RedisLockProvider(
         RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
-        : this(new ProviderSetup(Checked(options, needsConnection: true), timeProvider, loggerFactory, meterFactory), client: null)
+        : this(new ProviderSetup(Validate(options, needsConnection: true), timeProvider, loggerFactory, meterFactory), client: null)
     {
     }
 
@@ -90,7 +90,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         ILoggerFactory? loggerFactory = null,
         IMeterFactory? meterFactory = null)
         : this(
-            new ProviderSetup(Checked(options ?? new RedisLockOptions(), needsConnection: false), timeProvider, loggerFactory, meterFactory),
+            new ProviderSetup(Validate(options ?? new RedisLockOptions(), needsConnection: false), timeProvider, loggerFactory, meterFactory),
             connection ?? throw new ArgumentNullException(nameof(connection)))
     {
     }
@@ -112,18 +112,18 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             : RedisConnection.Of(client, clock, logger);
         _messages = MessageConnection.Beside(_connection, client, options.Credentials, clock, logger);
         _connection.WarnOfEviction(ProviderSetup.Evicted);
-        _host = setup.NewHost(_connection);
+        _host = setup.CreateHost(_connection);
         _sweeper = new Sweeper(_host);
-        _connection.WhenRestored(_sweeper.Hurry);
+        _connection.WhenRestored(_sweeper.RetryNow);
         var runner = new ScriptRunner(_connection, _keys, clock) { Delete = new NativeDelete(_keys) };
-        _connection.WhenRestored(runner.Delete.AskAgain);
+        _connection.WhenRestored(runner.Delete.Invalidate);
         if (options.RestartHoldOff is { } holdOff)
         {
             _holdOff = new HoldOff(holdOff, runner, options.OperationDeadline);
             runner.OnSlotHeldOff = left =>
             {
                 if (SpreadsHoldOff)
-                    _holdOff.OnRefused(left);
+                    _holdOff.OnRejected(left);
             };
         }
 
@@ -136,9 +136,9 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permits = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _wake = new WakeChannel(
-            _messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, GetStore(grant.LeaseId)));
+            _messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => ReleaseUnexpectedHandoff(grant, GetStore(grant.LeaseId)));
         if (_messages != _connection)
-            _connection.WhenChanged(_wake.Echo.Forget);
+            _connection.WhenChanged(_wake.Probe.Reset);
         _services = new ContentionServices(_host, ids, _wake, _sweeper, options)
         {
             Acks = _acks,
@@ -149,22 +149,22 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _table = new LockTable(_services);
         _mutex = new MutexKind(mutexes, _services);
         _readWrite = new ReadWriteLocks(_permits, PermitScripts.DowngradeFor(options.RestartHoldOff), _services, _table);
-        _sizes = new SemaphoreSizes(logger);
+        _permitMismatchLog = new PermitCountMismatchLog(logger);
         _joint = new JointCalls(JointScripts.For(options.RestartHoldOff), runner, _table, _host, options.OperationDeadline);
         var elections = new LockStore(ElectionScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _election = new ElectionKind(elections, _services);
-        _forcedHolds = new ForcedHolds(_host, hold => GetStore(hold.Id));
-        _forced = new ForcedChannel(_messages, clock, _keys.ForcedChannel, OnForced);
+        _forcedReleaseHandler = new ForcedReleaseHandler(_host, entry => GetStore(entry.Id));
+        _forcedChannel = new ForcedReleaseChannel(_messages, clock, _keys.ForcedChannel, OnForced);
         _sessions = new RedisSessions(mutexes, options.RestartHoldOff, runner, _services)
         {
-            ElectionsOf = session => ElectionsOf(session, new SessionElectionKind(session, elections, _services)),
+            CreateElectionFactory = session => CreateElectionFactory(session, new SessionElectionKind(session, elections, _services)),
         };
         Administration = new RedisLockAdministration(runner, [mutexes, _permits], _host.Background, options.OperationDeadline);
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
-        Answers = new RedisAnswerStore(runner, _mutex, options.RestartHoldOff);
+        Answers = new RedisResponseStore(runner, _mutex, options.RestartHoldOff);
         Scripts = new ScriptResender(runner, options.OperationDeadline);
 
-        LockStore GetStore(string leaseId) => PermitKind.IsOne(leaseId) ? _permits : mutexes;
+        LockStore GetStore(string leaseId) => PermitKind.IsPermitId(leaseId) ? _permits : mutexes;
     }
 
     /// <summary>
@@ -181,7 +181,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     IEnumerable<ScriptRunner> IHasConnections.Runners => _acks is null ? [Scripts.Runner] : [Scripts.Runner, _acks.Runner];
 
     /// <summary>Gets the number of lease IDs that are being swept. Tests use it to check that nothing is left behind.</summary>
-    internal int Sweeping => _sweeper.Count;
+    internal int SweepCount => _sweeper.Count;
 
     /// <summary>Gets the object that runs scripts on the provider's connection, for the lock service's probe.</summary>
     internal ScriptResender Scripts { get; }
@@ -215,25 +215,25 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     /// <inheritdoc/>
-    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => Lock(_mutex, name, options);
+    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => CreateLock(_mutex, name, options);
 
     /// <inheritdoc/>
-    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => Lock(_readWrite.Reader, name, options);
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => CreateLock(_readWrite.Reader, name, options);
 
     /// <inheritdoc/>
-    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => Lock(_readWrite.Writer, name, options);
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => CreateLock(_readWrite.Writer, name, options);
 
     /// <inheritdoc/>
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(name);
         PermitCount.ThrowIfOutOfRange(permits, name);
-        return Lock(new SemaphoreKind(permits, _sizes, _permits, _services), name, options);
+        return CreateLock(new SemaphoreKind(permits, _permitMismatchLog, _permits, _services), name, options);
     }
 
     /// <inheritdoc/>
     public IElection Election(LockName name, LeaseOptions? options = null) =>
-        new RedisElection(Lock(_election, name, ElectionOptions.Checked(name, options)), _election, _messages, _observers);
+        new RedisElection(CreateLock(_election, name, ElectionOptions.Validate(name, options)), _election, _messages, _observers);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) =>
@@ -242,7 +242,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<RedisLock, LockTable>(locks, _table, static (part, table) => part.IsOf(table));
+        var parts = JointParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         return parts is [var only] ? only : new RedisJointLock(parts, _joint);
     }
@@ -286,10 +286,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         if (_messages != _connection)
             _messages.Dispose();
         else if (!_connection.IsOurs)
-            _ = Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forced.CloseAsync(_options.OperationDeadline));
+            _ = Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forcedChannel.CloseAsync(_options.OperationDeadline));
         _connection.Dispose();
         _acks?.Dispose();
-        End();
+        EndClose();
     }
 
     /// <inheritdoc/>
@@ -298,73 +298,73 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         if (!BeginClose())
             return;
 
-        await _host.CloseAsync(SettledAsync, _options.OperationDeadline).ConfigureAwait(false);
+        await _host.CloseAsync(WaitForCleanupAsync, _options.OperationDeadline).ConfigureAwait(false);
         await _sweeper.DisposeAsync().ConfigureAwait(false);
         if (_messages != _connection)
             await _messages.DisposeAsync().ConfigureAwait(false);
         else if (!_connection.IsOurs)
-            await Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forced.CloseAsync(_options.OperationDeadline)).ConfigureAwait(false);
+            await Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forcedChannel.CloseAsync(_options.OperationDeadline)).ConfigureAwait(false);
         await _connection.DisposeAsync().ConfigureAwait(false);
         if (_acks is not null)
             await _acks.DisposeAsync().ConfigureAwait(false);
         await _setup.FlushTelemetryAsync().ConfigureAwait(false);
-        End();
+        EndClose();
     }
 
     object? IServiceProvider.GetService(Type serviceType) => new ProviderFeatures
     {
         Administration = Administration,
-        Answers = Answers,
+        ResponseStore = Answers,
         Jobs = _jobs,
         GetWarningAsync = _connection.Eviction!.GetWarningAsync,
         IsInRedis = true,
-        LongestTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
+        MaxTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
     }.GetService(serviceType);
 
-    private RedisLock Lock(LockKind kind, LockName name, LeaseOptions? options)
+    private RedisLock CreateLock(LockKind kind, LockName name, LeaseOptions? options)
     {
         ArgumentNullException.ThrowIfNull(name);
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         var terms = _defaults.Override(options);
         ThrowIfTooLong(terms.Ttl, name, nameof(options));
-        return new RedisLock(kind, _keys.Of(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
+        return new RedisLock(kind, _keys.ForLock(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
-    private Func<LockName, IElection> ElectionsOf(RedisSession session, SessionElectionKind kind) =>
-        name => new RedisElection(session.LockOf(kind, name), kind, _messages, _observers);
+    private Func<LockName, IElection> CreateElectionFactory(RedisSession session, SessionElectionKind kind) =>
+        name => new RedisElection(session.CreateLock(kind, name), kind, _messages, _observers);
 
     private void ThrowIfTooLong(TimeSpan ttl, LockName name, string parameter) =>
         LongestTtl.ThrowIfExceeded(_options.RestartHoldOff, ttl, "lock", name, parameter);
 
-    private IDetachedLease Attach(DetachedGrant grant) => KindOf(grant) switch
+    private IDetachedLease Attach(DetachedGrant grant) => GetKind(grant) switch
     {
-        ElectionKind election => new RedisDetachedLeadership(grant, election, _keys.Of(grant.Name), _table, _services),
-        var kind => new RedisDetachedLease(grant, kind, _keys.Of(grant.Name), _table, _services),
+        ElectionKind election => new RedisDetachedLeadership(grant, election, _keys.ForLock(grant.Name), _table, _services),
+        var kind => new RedisDetachedLease(grant, kind, _keys.ForLock(grant.Name), _table, _services),
     };
 
-    private ScriptedKind KindOf(DetachedGrant grant) => grant.Kind switch
+    private ScriptedKind GetKind(DetachedGrant grant) => grant.Kind switch
     {
         KindSuffix.Mutex => _mutex,
         KindSuffix.Election => _election,
         KindSuffix.Reader => _readWrite.Reader,
         KindSuffix.Writer => _readWrite.Writer,
-        _ => new SemaphoreKind(grant.Permits, _sizes, _permits, _services),
+        _ => new SemaphoreKind(grant.Permits, _permitMismatchLog, _permits, _services),
     };
 
     // The waiter left the queue while the handoff was in flight. Leaving again releases the lock.
-    private void GiveBack(Grant grant, LockStore store) =>
-        _ = _services.LeaveAsync(store, store.KeysOf(grant.LockKey), grant.LeaseId);
+    private void ReleaseUnexpectedHandoff(HandoffMessage handoff, LockStore store) =>
+        _ = _services.LeaveAsync(store, store.GetKeys(handoff.LockKey), handoff.LeaseId);
 
-    private void OnForced(ForcedMessage forced)
+    private void OnForced(ForcedReleaseMessage forced)
     {
-        _forcedHolds.OnForced(forced);
+        _forcedReleaseHandler.OnForced(forced);
         _observers.OnForced(forced.LockKey);
     }
 
-    private async Task SettledAsync()
+    private async Task WaitForCleanupAsync()
     {
-        await _sessions.EmptiedAsync().ConfigureAwait(false);
-        await _table.SettledAsync().ConfigureAwait(false);
+        await _sessions.WaitUntilEmptyAsync().ConfigureAwait(false);
+        await _table.WaitForCleanupAsync().ConfigureAwait(false);
     }
 
     private bool BeginClose()
@@ -377,14 +377,14 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         return true;
     }
 
-    private void End()
+    private void EndClose()
     {
         _host.Dispose();
         _setup.Metrics.Dispose();
     }
 
-    private static RedisLockOptions Checked(RedisLockOptions options, bool needsConnection) =>
-        RedisLockOptionsRules.Checked(options, rest => FindConnectionError(rest, needsConnection));
+    private static RedisLockOptions Validate(RedisLockOptions options, bool needsConnection) =>
+        RedisLockOptionsRules.Checked(options, candidate => FindConnectionError(candidate, needsConnection));
 
     private static string? FindConnectionError(RedisLockOptions options, bool needsConnection)
     {

@@ -37,7 +37,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     private readonly KeySpace _keys;
     private readonly FreedChannel _freed;
     private readonly ServerRejoin _admission;
-    private readonly FirstUse _firstUse;
+    private readonly UnusedServerAdmission _firstUse;
     private readonly QuorumServer[] _servers;
     private readonly ContentionServices _services;
     private readonly LockTable _table;
@@ -52,7 +52,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     /// <exception cref="ArgumentException">An option is missing or out of range. The message identifies the option.</exception>
     public RedisQuorumLockProvider(
         RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
-        : this(new ProviderSetup(Checked(options), timeProvider, loggerFactory, meterFactory), Connect)
+        : this(new ProviderSetup(Validate(options), timeProvider, loggerFactory, meterFactory), Connect)
     {
     }
 
@@ -67,22 +67,22 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         _defaults = setup.Defaults;
         _setup = setup;
         _keys = setup.Keys;
-        _host = setup.NewHost(connection: null);
+        _host = setup.CreateHost(connection: null);
         _sweeper = new Sweeper(_host);
         _freed = new FreedChannel(_keys.FreedChannel, clock, setup.Random);
         _servers =
         [
-            .. _options.Quorum.Select(server => new QuorumServer(NameOf(server), connect(setup, server), _keys, _host, _options.OperationDeadline)),
+            .. _options.Quorum.Select(server => new QuorumServer(GetServerName(server), connect(setup, server), _keys, _host, _options.OperationDeadline)),
         ];
         foreach (var server in _servers)
         {
             _freed.ListenOn(server.Connection);
-            server.Connection.WhenRestored(_sweeper.Hurry);
+            server.Connection.WhenRestored(_sweeper.RetryNow);
             server.Connection.WarnOfEviction(ProviderSetup.Evicted);
         }
 
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
-        _firstUse = new FirstUse(_servers, clock, _options.HoldOff, logger);
+        _firstUse = new UnusedServerAdmission(_servers, clock, _options.HoldOff, logger);
         var reports = _servers
             .OrderBy(server => server.Name, StringComparer.Ordinal)
             .Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
@@ -123,45 +123,45 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         var terms = _defaults.Override(options);
         LongestTtl.ThrowIfExceeded(_options.HoldOff, terms.Ttl, "lock", name, nameof(options));
-        return new RedisLock(_mutex, _keys.Of(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
+        return new RedisLock(_mutex, _keys.ForLock(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => throw Unsupported("Readers-writer locks");
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Readers-writer locks");
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => throw Unsupported("Readers-writer locks");
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Readers-writer locks");
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => throw Unsupported("Semaphores");
+    public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => throw CreateUnsupportedException("Semaphores");
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IElection Election(LockName name, LeaseOptions? options = null) => throw Unsupported("Elections");
+    public IElection Election(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Elections");
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDistributedJob Job(LockName name, JobOptions? options = null) => throw Unsupported("Jobs");
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => throw CreateUnsupportedException("Jobs");
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<RedisLock, LockTable>(locks, _table, static (part, table) => part.IsOf(table));
+        var parts = JointParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         return parts is [var only] ? only : new QuorumJointLock(parts, _host.Clock.Provider);
     }
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDetachedLease Attach(LeaseHandle handle) => throw Unsupported("Detached leases");
+    public IDetachedLease Attach(LeaseHandle handle) => throw CreateUnsupportedException("Detached leases");
 
     /// <summary>Not supported on a quorum, because each check of a session would need a separate majority.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
     public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
-        throw Unsupported("Sessions");
+        throw CreateUnsupportedException("Sessions");
 
     /// <summary>
     /// Disposes the provider without waiting for holders to release their leases. It waits only for background releases. Prefer
@@ -174,7 +174,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         _host.Close(_options.OperationDeadline);
         foreach (var server in _servers)
             server.Connection.Dispose();
-        End();
+        EndClose();
     }
 
     /// <inheritdoc/>
@@ -183,18 +183,18 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         if (!BeginClose())
             return;
 
-        await _host.CloseAsync(_table.SettledAsync, _options.OperationDeadline).ConfigureAwait(false);
+        await _host.CloseAsync(_table.WaitForCleanupAsync, _options.OperationDeadline).ConfigureAwait(false);
         await _sweeper.DrainAsync(Task.WhenAll(_servers.Select(server => server.DrainAsync()))).ConfigureAwait(false);
         await Task.WhenAll(_servers.Select(server => server.Connection.DisposeAsync().AsTask())).ConfigureAwait(false);
         await _setup.FlushTelemetryAsync().ConfigureAwait(false);
-        End();
+        EndClose();
     }
 
     object? IServiceProvider.GetService(Type serviceType) => new ProviderFeatures
     {
         GetWarningAsync = GetWarningAsync,
         IsInRedis = true,
-        LongestTtl = _options.HoldOff,
+        MaxTtl = _options.HoldOff,
         ExpectUnusedServers = _firstUse.Expect,
     }.GetService(serviceType);
 
@@ -204,17 +204,17 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
     }
 
-    private static RedisLockOptions Checked(RedisLockOptions options) =>
-        RedisLockOptionsRules.Checked(options, static rest => rest.Quorum.Count == 0 ? $"{nameof(rest.Quorum)} names no servers." : null);
+    private static RedisLockOptions Validate(RedisLockOptions options) =>
+        RedisLockOptionsRules.Checked(options, static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} names no servers." : null);
 
     private static RedisConnection Connect(ProviderSetup setup, string server) =>
         RedisConnection.To(server, setup.Clock, setup.Logger, setup.Options.Credentials);
 
-    private static NotSupportedException Unsupported(string what) =>
-        new($"{what} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");
+    private static NotSupportedException CreateUnsupportedException(string feature) =>
+        new($"{feature} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");
 
     // Use only the endpoints, because the connection string can contain a password.
-    private static string NameOf(string connectionString) => string.Join(',', ConnectionString.Read(connectionString).EndPoints);
+    private static string GetServerName(string connectionString) => string.Join(',', ConnectionString.Read(connectionString).EndPoints);
 
     private bool BeginClose()
     {
@@ -225,7 +225,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         return true;
     }
 
-    private void End()
+    private void EndClose()
     {
         _host.Dispose();
         _setup.Metrics.Dispose();

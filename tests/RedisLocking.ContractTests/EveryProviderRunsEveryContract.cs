@@ -31,7 +31,7 @@ public sealed class EveryProviderRunsEveryContract
     }
 
     [Fact]
-    public void A_missing_test_class_is_named()
+    public void Missing_test_class_is_reported_by_name()
     {
         var withoutOne = Types.Where(type => type != typeof(InMemoryMutexTests));
 

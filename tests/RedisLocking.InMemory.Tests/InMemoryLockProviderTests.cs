@@ -14,10 +14,10 @@ public sealed class InMemoryLockProviderTests
     {
         var options = new InMemoryLockOptions { Ttl = TimeSpan.FromMilliseconds(milliseconds) };
 
-        var refused = Should.Throw<ArgumentException>(() => new InMemoryLockProvider(options));
+        var exception = Should.Throw<ArgumentException>(() => new InMemoryLockProvider(options));
 
-        refused.ParamName.ShouldBe("options");
-        refused.Message.ShouldContain("InMemoryLockOptions.Ttl must be between 100 ms and 24 h");
+        exception.ParamName.ShouldBe("options");
+        exception.Message.ShouldContain("InMemoryLockOptions.Ttl must be between 100 ms and 24 h");
     }
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class InMemoryLockProviderTests
     }
 
     [Fact]
-    public async Task Mutex_OfAnotherProvider_IsAnotherLock()
+    public async Task Mutexes_of_different_providers_are_independent()
     {
         using var mine = new InMemoryLockProvider();
         using var theirs = new InMemoryLockProvider();
@@ -60,7 +60,7 @@ public sealed class InMemoryLockProviderTests
     }
 
     [Fact]
-    public async Task Dispose_WhileSomebodyWaits_EndsTheWaitWithTheReason()
+    public async Task Dispose_fails_a_pending_wait_with_the_reason()
     {
         var locks = new InMemoryLockProvider();
         var holder = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);

@@ -7,57 +7,57 @@ namespace RedisLocking.Migration.Tests;
 [Tier.System]
 public sealed class BlockingCallerTests
 {
-    private static readonly string[] FreeLocks = ["RedLock: ok", "DistributedLock: ok"];
-    private static readonly string[] AllKinds = [.. FreeLocks, "one lock: ok", "semaphore: ok", "upgrades: ok"];
+    private static readonly string[] UncontendedResults = ["RedLock: ok", "DistributedLock: ok"];
+    private static readonly string[] AllResults = [.. UncontendedResults, "one lock: ok", "semaphore: ok", "upgrades: ok"];
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task With_a_connection_string_they_need_no_second_thread(bool onLeastClient) =>
-        (await OnRedisAsync("own", onLeastClient)).ShouldBe([.. AllKinds, "two providers: ok"]);
+    public async Task Synchronous_calls_need_no_free_pool_thread_with_a_connection_string(bool usesOldestClient) =>
+        (await RunOnRedisAsync("own", usesOldestClient)).ShouldBe([.. AllResults, "two providers: ok"]);
 
     [Theory]
     [InlineData("dedicated")]
     [InlineData("traced")]
     [InlineData("background")]
     [InlineData("memory")]
-    public async Task In_other_set_ups_they_need_none_either(string setUp) => (await OnRedisAsync(setUp)).ShouldBe(AllKinds);
+    public async Task Synchronous_calls_need_no_free_pool_thread_in_other_setups(string setup) => (await RunOnRedisAsync(setup)).ShouldBe(AllResults);
 
     [Fact]
-    public async Task They_need_none_if_another_thread_takes_the_next_step_for_them() =>
-        (await OnRedisAsync("mixed")).ShouldBe(["reader: ok", "mutex: ok", "semaphore: ok", "writer: ok", "last free thread: ok"]);
+    public async Task Synchronous_calls_need_no_free_pool_thread_when_another_thread_performs_their_next_step() =>
+        (await RunOnRedisAsync("mixed")).ShouldBe(["reader: ok", "mutex: ok", "semaphore: ok", "writer: ok", "last free thread: ok"]);
 
     [Fact]
-    public async Task Together_with_the_old_libraries_they_get_free_locks() => (await OnRedisAsync("together")).ShouldBe(FreeLocks);
+    public async Task Synchronous_calls_acquire_uncontended_locks_with_TogetherWith() => (await RunOnRedisAsync("together")).ShouldBe(UncontendedResults);
 
     [Fact]
-    public async Task On_a_quorum_they_get_free_locks()
+    public async Task Synchronous_calls_acquire_uncontended_locks_on_a_quorum()
     {
         await using var servers = await ThreeServers.StartAsync();
 
-        (await RunAsync(string.Join(' ', servers.Addresses), "quorum", onLeastClient: false)).ShouldBe(FreeLocks);
+        (await RunAsync(string.Join(' ', servers.Addresses), "quorum", usesOldestClient: false)).ShouldBe(UncontendedResults);
     }
 
     [Fact]
-    public async Task If_the_client_of_the_application_needs_the_pool_the_error_names_the_pool()
+    public async Task Error_reports_thread_pool_starvation_when_the_application_client_needs_the_pool()
     {
-        var error = (await OnRedisAsync("given", onLeastClient: true)).ShouldHaveSingleItem();
+        var error = (await RunOnRedisAsync("given", usesOldestClient: true)).ShouldHaveSingleItem();
 
         error.ShouldContain("the thread pool of this process is starved");
         error.ShouldContain("ThreadPool.SetMinThreads");
     }
 
-    private static async Task<List<string>> OnRedisAsync(string setUp, bool onLeastClient = false)
+    private static async Task<List<string>> RunOnRedisAsync(string setup, bool usesOldestClient = false)
     {
         await using var server = await RedisServer.StartAsync();
-        return await RunAsync(server.ConnectionString, setUp, onLeastClient);
+        return await RunAsync(server.ConnectionString, setup, usesOldestClient);
     }
 
-    private static async Task<List<string>> RunAsync(string redis, string setUp, bool onLeastClient)
+    private static async Task<List<string>> RunAsync(string redis, string setup, bool usesOldestClient)
     {
-        await using var worker = onLeastClient
-            ? await WorkerProcess.StartOnLeastClientAsync(redis, "blocking", setUp)
-            : await WorkerProcess.StartAsync(redis, "blocking", setUp);
+        await using var worker = usesOldestClient
+            ? await WorkerProcess.StartWithMinClientAsync(redis, "blocking", setup)
+            : await WorkerProcess.StartAsync(redis, "blocking", setup);
         List<string> lines = [];
         while (await worker.NextLineOrEndAsync() is { } line)
             lines.Add(line);

@@ -12,7 +12,7 @@ public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposa
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Fact]
-    public async Task An_application_on_DistributedLock_changes_one_line()
+    public async Task Documented_DistributedLock_calls_work_on_the_adapter()
     {
         var provider = new DistributedSynchronizationProvider(_locks);
         var application = new Shop.DocumentedUses(provider, provider, provider);
@@ -33,7 +33,7 @@ public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposa
     }
 
     [Fact]
-    public async Task An_application_on_RedLock_net_changes_one_line()
+    public async Task Documented_RedLock_net_calls_work_on_the_adapter()
     {
         var redlockFactory = new DistributedLockFactory(_locks);
         var application = new Store.DocumentedUses(redlockFactory);

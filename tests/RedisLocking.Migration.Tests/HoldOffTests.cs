@@ -10,7 +10,7 @@ namespace RedisLocking.Migration.Tests;
 [Tier.System]
 public sealed class HoldOffTests : IDisposable
 {
-    private const string Admitted = "they vote without waiting";
+    private const string HoldOffSkippedMessage = "they vote without waiting";
 
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
@@ -20,21 +20,21 @@ public sealed class HoldOffTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Fact]
-    public async Task Servers_that_only_the_old_library_has_used_grant_the_first_locks_until_they_are_emptied()
+    public async Task Hold_off_is_skipped_for_servers_that_only_the_old_library_used_but_not_after_a_flush()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await servers.UntilUpForAsync(Short);
-        await using var locks = Quorum(servers, Short);
+        await servers.WaitForUptimeAsync(Short);
+        await using var locks = CreateQuorum(servers, Short);
         using var factory = new DistributedLockFactory(locks);
 
         var first = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", Long)));
 
         first.ShouldAllBe(redLock => redLock.IsAcquired);
-        await using var other = Quorum(servers, Short);
-        using var refused = new DistributedLockFactory(other) { DefaultWait = TimeSpan.Zero };
-        (await refused.CreateLockAsync("first:0", Long)).Status.ShouldBe(RedLockStatus.Conflicted);
+        await using var other = CreateQuorum(servers, Short);
+        using var otherFactory = new DistributedLockFactory(other) { DefaultWait = TimeSpan.Zero };
+        (await otherFactory.CreateLockAsync("first:0", Long)).Status.ShouldBe(RedLockStatus.Conflicted);
         await Task.WhenAll(first.Select(redLock => redLock.DisposeAsync().AsTask()));
-        _log.Count(Admitted).ShouldBe(1);
+        _log.Count(HoldOffSkippedMessage).ShouldBe(1);
 
         // Resetting the statistics hides the data loss, but both providers remember that the servers have voted before.
         foreach (var server in servers.All)
@@ -44,50 +44,50 @@ public sealed class HoldOffTests : IDisposable
         }
 
         (await factory.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
-        (await refused.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
+        (await otherFactory.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
     }
 
     [Fact]
-    public async Task Servers_that_were_started_within_the_hold_off_still_wait()
+    public async Task Hold_off_applies_to_recently_started_servers()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await using var locks = Quorum(servers, Long);
+        await using var locks = CreateQuorum(servers, Long);
         using var factory = new DistributedLockFactory(locks);
 
         (await factory.CreateLockAsync("report", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
     }
 
     [Fact]
-    public async Task Servers_still_wait_if_one_may_have_lost_data_or_no_adapter_asks()
+    public async Task Hold_off_applies_without_an_adapter_or_if_a_server_might_have_lost_data()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await servers.UntilUpForAsync(Short);
-        await using (var plain = Quorum(servers, Short, "plain"))
+        await servers.WaitForUptimeAsync(Short);
+        await using (var plain = CreateQuorum(servers, Short, "plain"))
             await Should.ThrowAsync<LockUnavailableException>(async () => await plain.Mutex("report").TryAcquireAsync());
 
         await servers.All[0].CliAsync("SET", "counted:token", "7");
-        await IsNotAdmittedAsync("counted");
+        await AssertHoldOffIsNotSkippedAsync("counted");
         await servers.All[1].CliAsync("FLUSHALL");
-        await IsNotAdmittedAsync("flushed");
+        await AssertHoldOffIsNotSkippedAsync("flushed");
         await servers.All[1].CliAsync("CONFIG", "RESETSTAT");
         await servers.All[2].CliAsync("REPLICAOF", "127.0.0.1", servers.All[1].Endpoint.Split(':')[1]);
         await servers.All[2].CliAsync("REPLICAOF", "NO", "ONE");
-        await IsNotAdmittedAsync("promoted");
+        await AssertHoldOffIsNotSkippedAsync("promoted");
 
-        async Task IsNotAdmittedAsync(string prefix)
+        async Task AssertHoldOffIsNotSkippedAsync(string prefix)
         {
-            await using var locks = Quorum(servers, Short, prefix);
+            await using var locks = CreateQuorum(servers, Short, prefix);
             using var factory = new DistributedLockFactory(locks);
             await using var redLock = await factory.CreateLockAsync("report", Long);
-            _log.Count(Admitted).ShouldBe(0, prefix);
+            _log.Count(HoldOffSkippedMessage).ShouldBe(0, prefix);
         }
     }
 
     [Fact]
-    public async Task A_long_expiry_is_shortened_to_the_longest_TTL()
+    public async Task Expiry_is_limited_to_the_hold_off_on_a_quorum()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await using var locks = Quorum(servers, TimeSpan.FromMinutes(1));
+        await using var locks = CreateQuorum(servers, TimeSpan.FromMinutes(1));
         await locks.InitializeAsync();
         using var old = new TestLocks();
         using var factory = new DistributedLockFactory(locks.TogetherWith(new DistributedSynchronizationProvider(old)));
@@ -104,7 +104,7 @@ public sealed class HoldOffTests : IDisposable
     }
 
     [Fact]
-    public async Task One_server_with_a_hold_off_shortens_it_too()
+    public async Task Expiry_longer_than_the_hold_off_is_accepted_on_a_single_server()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = new RedisLockProvider(new RedisLockOptions
@@ -121,7 +121,7 @@ public sealed class HoldOffTests : IDisposable
         redLock.IsAcquired.ShouldBeTrue();
     }
 
-    private RedisQuorumLockProvider Quorum(ThreeServers servers, TimeSpan holdOff, string prefix = "locks") => new(
+    private RedisQuorumLockProvider CreateQuorum(ThreeServers servers, TimeSpan holdOff, string prefix = "locks") => new(
         new RedisLockOptions
         {
             Quorum = servers.Addresses,

@@ -19,22 +19,22 @@ public sealed class NameTests(RedisServerFixture redis)
     ];
 
     [Fact]
-    public async Task In_Redis_each_name_is_a_lock_of_its_own()
+    public async Task Distinct_names_map_to_distinct_locks_in_Redis()
     {
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = "names", OperationDeadline = Expiry });
-        await EachNameIsALockOfItsOwnAsync(locks);
+        await AssertNamesAreDistinctLocksAsync(locks);
     }
 
     [Fact]
-    public async Task In_memory_each_name_is_a_lock_of_its_own()
+    public async Task Distinct_names_map_to_distinct_locks_in_memory()
     {
         using var locks = new InMemoryLockProvider();
-        await EachNameIsALockOfItsOwnAsync(locks);
+        await AssertNamesAreDistinctLocksAsync(locks);
     }
 
     [Fact]
-    public async Task Every_kind_of_lock_takes_every_name()
+    public async Task Every_lock_type_accepts_any_name()
     {
         using var locks = new TestLocks();
         var provider = new DistributedSynchronizationProvider(locks);
@@ -51,24 +51,24 @@ public sealed class NameTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Valid_names_stay_and_the_others_have_a_fixed_form()
+    public async Task Valid_names_are_unchanged_and_invalid_names_have_a_stable_hashed_form()
     {
-        const string OfEmpty = "~redislocking-sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+        const string HashedEmptyName = "~redislocking-sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         using var locks = new TestLocks();
         var provider = new DistributedSynchronizationProvider(locks);
-        string[] valid = [new('n', 1024), "😀\n", "x~redislocking-sha256:", "x" + OfEmpty];
+        string[] valid = [new('n', 1024), "😀\n", "x~redislocking-sha256:", "x" + HashedEmptyName];
 
         await using var all = await provider.AcquireAllLocksAsync([.. valid, "", "a\uD83D"]);
 
         locks.Held.Select(name => name.Value)
-            .ShouldBe([.. valid, OfEmpty, "a~redislocking-sha256:b0e6f334ac974a699d7a07e2c5820f51533e18e2b43574799a40815bf9a84dec"]);
+            .ShouldBe([.. valid, HashedEmptyName, "a~redislocking-sha256:b0e6f334ac974a699d7a07e2c5820f51533e18e2b43574799a40815bf9a84dec"]);
     }
 
     [Fact]
-    public async Task A_server_with_both_libraries_gives_the_old_one_the_name_as_it_was()
+    public async Task TogetherWith_passes_the_original_name_to_the_old_library()
     {
-        await using var old = await MigratingServer.StartAsync(redis.Server.ConnectionString, Deployment.Old);
-        await using var both = await MigratingServer.StartAsync(redis.Server.ConnectionString, Deployment.Both);
+        await using var old = await MigratingInstance.StartAsync(redis.Server.ConnectionString, Deployment.Old);
+        await using var both = await MigratingInstance.StartAsync(redis.Server.ConnectionString, Deployment.Both);
         foreach (var name in new[] { "", new string('t', 2000), "together \uD83D" })
         {
             await using (await both.Locks.AcquireLockAsync(name))
@@ -79,7 +79,7 @@ public sealed class NameTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_semaphore_may_have_any_number_of_places()
+    public async Task Semaphore_accepts_a_maxCount_above_the_permit_limit()
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = Expiry });
         var semaphore = new DistributedSynchronizationProvider(locks).CreateSemaphore(new string('s', 1100), int.MaxValue);
@@ -90,7 +90,7 @@ public sealed class NameTests(RedisServerFixture redis)
         await Task.WhenAll(handles.Select(handle => handle.DisposeAsync().AsTask()));
     }
 
-    private static async Task EachNameIsALockOfItsOwnAsync(ILockProvider locks)
+    private static async Task AssertNamesAreDistinctLocksAsync(ILockProvider locks)
     {
         var provider = new DistributedSynchronizationProvider(locks);
         using var factory = new DistributedLockFactory(locks) { DefaultWait = TimeSpan.Zero };
@@ -102,8 +102,8 @@ public sealed class NameTests(RedisServerFixture redis)
         foreach (var name in names)
         {
             provider.CreateLock(name).Name.ShouldBe(name);
-            await using var refused = await factory.CreateLockAsync(name, Expiry);
-            (refused.IsAcquired, refused.Resource).ShouldBe((false, name));
+            await using var failed = await factory.CreateLockAsync(name, Expiry);
+            (failed.IsAcquired, failed.Resource).ShouldBe((false, name));
         }
     }
 }

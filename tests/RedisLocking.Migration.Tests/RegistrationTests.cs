@@ -9,20 +9,20 @@ namespace RedisLocking.Migration.Tests;
 public sealed class RegistrationTests
 {
     [Fact]
-    public async Task One_line_registers_every_provider_of_DistributedLock()
+    public async Task AddDistributedLockProviders_registers_every_provider_interface()
     {
         await using var services = new ServiceCollection().AddTestLocking().AddDistributedLockProviders().BuildServiceProvider();
 
         await using var handle = await services.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync("a");
         await using var reader = await services.GetRequiredService<IDistributedReaderWriterLockProvider>().AcquireReadLockAsync("b");
         await using var upgradeable = await services.GetRequiredService<IDistributedUpgradeableReaderWriterLockProvider>().AcquireUpgradeableReadLockAsync("b");
-        await using var place = await services.GetRequiredService<IDistributedSemaphoreProvider>().AcquireSemaphoreAsync("c", 5);
+        await using var permit = await services.GetRequiredService<IDistributedSemaphoreProvider>().AcquireSemaphoreAsync("c", 5);
 
         services.GetRequiredService<TestLocks>().Held.Select(name => name.Value).ShouldBe(["a", "b", "b/upgradeable", "b", "c"]);
     }
 
     [Fact]
-    public async Task One_line_registers_the_factory_of_RedLock_net()
+    public async Task AddRedLockFactory_registers_the_factory_interface()
     {
         await using var services = new ServiceCollection().AddTestLocking().AddRedLockFactory().BuildServiceProvider();
 
@@ -34,20 +34,20 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData(0)]
     [InlineData(30)]
-    public async Task With_a_default_wait_of_0_a_call_without_a_wait_or_a_retry_is_refused_at_once(int wait)
+    public async Task Call_without_a_retry_time_fails_immediately_when_the_default_wait_is_zero(int wait)
     {
         await using var services = new ServiceCollection().AddTestLocking().AddRedLockFactory(TimeSpan.Zero).BuildServiceProvider();
-        using var somebodyElse = services.GetRequiredService<TestLocks>().Hold("a");
+        using var otherHolder = services.GetRequiredService<TestLocks>().Hold("a");
 
         var factory = services.GetRequiredService<IDistributedLockFactory>();
-        var refused = factory.CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(wait), retryTime: TimeSpan.Zero);
+        var failed = factory.CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(wait), retryTime: TimeSpan.Zero);
 
-        refused.IsCompleted.ShouldBeTrue();
-        (await refused).Status.ShouldBe(RedLockStatus.Conflicted);
+        failed.IsCompleted.ShouldBeTrue();
+        (await failed).Status.ShouldBe(RedLockStatus.Conflicted);
     }
 
     [Fact]
-    public async Task TogetherWith_lets_the_registered_provider_take_both_locks()
+    public async Task TogetherWith_makes_the_registered_provider_acquire_both_locks()
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
@@ -66,7 +66,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task TogetherWith_keeps_the_key_and_the_administration_of_locks_in_Redis()
+    public async Task TogetherWith_preserves_the_service_key_and_the_administration_service()
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
@@ -82,7 +82,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task TogetherWith_keeps_the_store_of_answers()
+    public async Task TogetherWith_preserves_the_idempotency_store()
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
@@ -94,7 +94,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task TogetherWith_lets_the_container_dispose_the_old_factory()
+    public async Task Container_disposes_the_old_factory_of_TogetherWith()
     {
         using var old = new TestLocks();
         var factory = new DistributedLockFactory(old);
@@ -108,7 +108,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void TogetherWith_without_a_provider_says_what_is_missing() =>
+    public void TogetherWith_throws_when_no_provider_is_registered() =>
         Should.Throw<InvalidOperationException>(() => new ServiceCollection().TogetherWith(_ => new DistributedLockFactory(new TestLocks())))
             .Message.ShouldBe("No ILockProvider is registered. Call TogetherWith after AddRedisLocks.");
 }

@@ -9,7 +9,7 @@ public sealed class StallTests
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task A_stall_of_Redis_that_is_longer_than_the_deadline_of_a_call_ends_no_wait()
+    public async Task Adapter_waits_survive_a_Redis_pause_longer_than_the_operation_deadline()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString });

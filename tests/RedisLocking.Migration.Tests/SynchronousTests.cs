@@ -15,17 +15,17 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Fact]
-    public Task Callers_on_every_thread_of_the_thread_pool_get_a_lock_of_DistributedLock_in_turn()
+    public Task Synchronous_DistributedLock_callers_on_every_pool_thread_acquire_the_lock_in_turn()
     {
         var provider = new DistributedSynchronizationProvider(_locks);
-        return OnEveryThreadAsync(() => provider.AcquireLock("busy"));
+        return RunOnEveryPoolThreadAsync(() => provider.AcquireLock("busy"));
     }
 
     [Fact]
-    public Task Callers_on_every_thread_of_the_thread_pool_get_a_lock_of_RedLock_net_in_turn()
+    public Task Synchronous_RedLock_callers_on_every_pool_thread_acquire_the_lock_in_turn()
     {
         var factory = new DistributedLockFactory(_locks);
-        return OnEveryThreadAsync(() =>
+        return RunOnEveryPoolThreadAsync(() =>
         {
             var redLock = factory.CreateLock("busy too", Long, Long, Long);
             redLock.IsAcquired.ShouldBeTrue();
@@ -34,12 +34,12 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
     }
 
     [Fact]
-    public async Task A_thread_with_a_synchronization_context_does_not_wait_for_itself()
+    public async Task Synchronous_calls_do_not_deadlock_with_a_synchronization_context()
     {
         var shelf = new DistributedSynchronizationProvider(_locks).CreateUpgradeableReaderWriterLock("shelf");
         var factory = new DistributedLockFactory(_locks);
 
-        await OnAThreadThatPostsToItselfAsync(() =>
+        await RunWithBlockedContextAsync(() =>
         {
             using (var reader = shelf.AcquireUpgradeableReadLock())
                 reader.UpgradeToWriteLock();
@@ -52,12 +52,12 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
 
     // The inner call's continuation would normally run on the calling thread, which this provider blocks.
     [Fact]
-    public Task A_provider_of_the_application_may_block_the_calling_thread() =>
-        OnAThreadThatPostsToItselfAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose())
+    public Task Synchronous_call_completes_when_a_custom_provider_blocks_the_calling_thread() =>
+        RunWithBlockedContextAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose())
             .WithPatience();
 
     // Starts more callers than the pool has threads. Each caller blocks a thread until it has acquired and released the lock.
-    private static async Task OnEveryThreadAsync(Func<IDisposable> acquire)
+    private static async Task RunOnEveryPoolThreadAsync(Func<IDisposable> acquire)
     {
         ThreadPool.GetMinThreads(out var threads, out _);
         var holders = 0;
@@ -71,11 +71,11 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
         }))).WithPatience();
     }
 
-    private static Task OnAThreadThatPostsToItselfAsync(Action action)
+    private static Task RunWithBlockedContextAsync(Action action)
     {
-        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(Run) { IsBackground = true }.Start();
-        return ended.Task;
+        return completed.Task;
 
         void Run()
         {
@@ -83,11 +83,11 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
             try
             {
                 action();
-                ended.SetResult();
+                completed.SetResult();
             }
             catch (Exception failure)
             {
-                ended.SetException(failure);
+                completed.SetException(failure);
             }
         }
     }

@@ -12,12 +12,12 @@ internal sealed class ThreeServers(RedisServer[] servers) : IAsyncDisposable
 
     public static async Task<ThreeServers> StartAsync() => new(await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RedisServer.StartAsync())));
 
-    public async Task UntilUpForAsync(TimeSpan time)
+    public async Task WaitForUptimeAsync(TimeSpan time)
     {
-        var line = string.Create(
+        var script = string.Create(
             CultureInfo.InvariantCulture, $"return tonumber(string.match(redis.call('INFO'), 'uptime_in_seconds:(%d+)')) > {time.TotalSeconds} and 1 or 0");
         foreach (var server in servers)
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EVAL", line, "0")).Number == 1, "the server was up long enough");
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EVAL", script, "0")).Number == 1, "the server was up long enough");
     }
 
     public async ValueTask DisposeAsync()

@@ -14,7 +14,7 @@ public sealed class ConfigurationTests
     [InlineData("store", "", 2000, "Partition must be 1 to 128 characters")]
     [InlineData("store", "a}b", 2000, "Partition must be 1 to 128 characters")]
     [InlineData("store", null, 5, "OperationDeadline is 00:00:00.0050000; it must be between 10 ms and 1 min")]
-    public async Task An_option_that_cannot_be_used_stops_the_start_and_is_named(string prefix, string? partition, int deadline, string message)
+    public async Task Invalid_store_option_fails_startup_with_its_name_in_the_message(string prefix, string? partition, int deadline, string message)
     {
         void Configure(RedisStoreOptions options)
         {
@@ -28,13 +28,13 @@ public sealed class ConfigurationTests
         using var host = builder.Build();
         (await Should.ThrowAsync<OptionsValidationException>(host.StartAsync())).Message.ShouldContain($"RedisStoreOptions.{message}");
 
-        var made = new RedisStoreOptions { ConnectionString = "127.0.0.1:1" };
-        Configure(made);
-        Should.Throw<ArgumentException>(() => new RedisVersionedStore(made)).Message.ShouldContain(message);
+        var directOptions = new RedisStoreOptions { ConnectionString = "127.0.0.1:1" };
+        Configure(directOptions);
+        Should.Throw<ArgumentException>(() => new RedisVersionedStore(directOptions)).Message.ShouldContain(message);
     }
 
     [Fact]
-    public async Task Each_registration_gives_the_store_that_it_says()
+    public async Task Each_registration_method_registers_the_expected_store_type()
     {
         await using var redis = new ServiceCollection().AddRedisOptimisticStore("127.0.0.1:1").BuildServiceProvider();
         redis.GetRequiredService<IVersionedStore>().ShouldBeOfType<RedisVersionedStore>();
@@ -46,7 +46,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task A_configuration_section_says_where_and_how_entries_are_kept()
+    public async Task Store_options_are_bound_from_a_configuration_section()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {
@@ -64,7 +64,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Each_key_has_a_store_of_its_own_with_its_own_options()
+    public async Task Keyed_stores_have_separate_data_and_options()
     {
         var orders = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?> { ["ConnectionString"] = "127.0.0.1:1" }).Build();
         await using var services = new ServiceCollection()
@@ -85,7 +85,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task An_option_of_one_key_that_cannot_be_used_stops_the_start()
+    public async Task Invalid_option_of_a_keyed_store_fails_startup()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddRedisOptimisticStore("127.0.0.1:1").AddKeyedRedisOptimisticStore("orders", "127.0.0.1:1", options => options.KeyPrefix = "");
@@ -95,7 +95,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void A_store_without_a_Redis_says_what_to_set()
+    public void Store_without_a_Redis_connection_reports_the_missing_setting()
     {
         Should.Throw<ArgumentException>(() => new RedisVersionedStore(new RedisStoreOptions())).Message.ShouldContain("ConnectionString is not set");
         using var services = new ServiceCollection().AddRedisOptimisticStore().BuildServiceProvider();

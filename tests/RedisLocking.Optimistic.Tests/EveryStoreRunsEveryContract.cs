@@ -15,7 +15,7 @@ public sealed class EveryStoreRunsEveryContract
     private static Type[] Fixtures => [.. Types.Where(type => !type.IsAbstract && type.IsSubclassOf(typeof(StoreFixture)))];
 
     [Fact]
-    public void Every_suite_has_a_test_class_for_every_store()
+    public void Every_contract_suite_has_a_test_class_for_every_store()
     {
         var missing =
             from contract in Contracts
@@ -29,7 +29,7 @@ public sealed class EveryStoreRunsEveryContract
     }
 
     [Fact]
-    public void Every_store_of_the_product_has_a_fixture()
+    public void Every_store_implementation_has_a_fixture()
     {
         var stores = typeof(EveryStoreRunsEveryContract).Assembly.GetReferencedAssemblies()
             .Where(assembly => assembly.Name!.StartsWith("RedisLocking", StringComparison.Ordinal))

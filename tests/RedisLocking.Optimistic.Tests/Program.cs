@@ -5,7 +5,7 @@ using RedisLocking.Optimistic.Tests.Sequences;
 switch (args)
 {
     case ["numbers", .. var options]:
-        return await NumberTaker.RunAsync(options);
+        return await SequenceWorker.RunAsync(options);
     case ["write", .. var options]:
         await StoreWriter.RunAsync(options);
         return 0;

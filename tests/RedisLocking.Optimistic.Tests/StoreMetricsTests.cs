@@ -27,7 +27,7 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Calls_are_measured_by_operation_and_result()
+    public async Task Store_calls_are_measured_by_operation_and_result()
     {
         await Store.PutAsync("a", 1);
         await Store.Sequence("invoice").NextAsync(1);
@@ -38,7 +38,7 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_large_listing_is_read_in_short_calls()
+    public async Task Large_listing_is_split_into_multiple_calls()
     {
         await Store.CountAsync(KeyRange.All);
         await Task.WhenAll(Enumerable.Range(0, 600).Select(async index => await Store.PutAsync($"key:{index}", index)));
@@ -51,7 +51,7 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Watches_their_changes_and_reads_of_compacted_history_are_counted()
+    public async Task Metrics_count_watches_and_their_changes_and_reads_of_compacted_history()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var first = (await Store.PutAsync("a", 1)).ModifyRevision;

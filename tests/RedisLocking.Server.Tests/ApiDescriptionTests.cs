@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Tests;
 public sealed class ApiDescriptionTests
 {
     [Fact]
-    public async Task Every_path_of_the_service_is_in_it_with_what_it_answers()
+    public async Task OpenAPI_document_lists_every_path_with_its_parameters_and_responses()
     {
         await using var service = await TestService.StartAsync();
 
@@ -22,21 +22,21 @@ public sealed class ApiDescriptionTests
             "/v1/leases/{lease}/job/complete", "/v1/leases/{lease}/value", "/v1/locks", "/v1/locks/{name}", "/v1/overview", "/v1/request",
             "/v1/sequences/{name}", "/v1/service", "/v1/waits",
         ]);
-        ParametersOf(document, "/v1/locks/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
-        ResponsesOf(document, "/v1/locks/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
-        ParametersOf(document, "/v1/elections/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
-        ParametersOf(document, "/v1/elections/{name}", "get").ShouldBe(["name", "RedisLocking-Name"]);
-        ParametersOf(document, "/v1/leases/{lease}/value", "put").ShouldBe(["lease"]);
-        ResponsesOf(document, "/v1/elections/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
-        ResponsesOf(document, "/v1/elections/{name}", "get").ShouldBe(["200", "400", "401", "403", "404", "429", "503"]);
-        ParametersOf(document, "/v1/kv/{key}", "put").ShouldBe(["key", "ttl", "If-Match", "If-None-Match", "RedisLocking-Lease", "RedisLocking-Name"]);
-        ParametersOf(document, "/v1/changes", "get").ShouldBe(["prefix", "group", "key", "after", "last", "size", "Last-Event-ID"]);
-        ParametersOf(document, "/v1/kv/{key}", "delete").ShouldBe(["key", "If-Match", "RedisLocking-Name"]);
-        ParametersOf(document, "/v1/kv/{key}", "get").ShouldBe(["key", "revision", "RedisLocking-Name"]);
-        ParametersOf(document, "/v1/sequences/{name}", "post").ShouldBe(["name", "minimum", "maximum", "cycle", "RedisLocking-Name"]);
-        ResponsesOf(document, "/v1/kv/{key}", "put").ShouldBe(["201", "204", "400", "401", "403", "410", "412", "413", "415", "428", "429", "503", "507"]);
-        ResponsesOf(document, "/v1/waits", "get").ShouldBe(["200", "401", "403", "429", "503"]);
-        ResponsesOf(document, "/v1/kv", "post").ShouldBe(["200", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503", "507"]);
+        GetParameters(document, "/v1/locks/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
+        GetResponses(document, "/v1/locks/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
+        GetParameters(document, "/v1/elections/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
+        GetParameters(document, "/v1/elections/{name}", "get").ShouldBe(["name", "RedisLocking-Name"]);
+        GetParameters(document, "/v1/leases/{lease}/value", "put").ShouldBe(["lease"]);
+        GetResponses(document, "/v1/elections/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
+        GetResponses(document, "/v1/elections/{name}", "get").ShouldBe(["200", "400", "401", "403", "404", "429", "503"]);
+        GetParameters(document, "/v1/kv/{key}", "put").ShouldBe(["key", "ttl", "If-Match", "If-None-Match", "RedisLocking-Lease", "RedisLocking-Name"]);
+        GetParameters(document, "/v1/changes", "get").ShouldBe(["prefix", "group", "key", "after", "last", "size", "Last-Event-ID"]);
+        GetParameters(document, "/v1/kv/{key}", "delete").ShouldBe(["key", "If-Match", "RedisLocking-Name"]);
+        GetParameters(document, "/v1/kv/{key}", "get").ShouldBe(["key", "revision", "RedisLocking-Name"]);
+        GetParameters(document, "/v1/sequences/{name}", "post").ShouldBe(["name", "minimum", "maximum", "cycle", "RedisLocking-Name"]);
+        GetResponses(document, "/v1/kv/{key}", "put").ShouldBe(["201", "204", "400", "401", "403", "410", "412", "413", "415", "428", "429", "503", "507"]);
+        GetResponses(document, "/v1/waits", "get").ShouldBe(["200", "401", "403", "429", "503"]);
+        GetResponses(document, "/v1/kv", "post").ShouldBe(["200", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503", "507"]);
         document.GetProperty("components").GetProperty("securitySchemes").GetProperty("ApiKey").GetProperty("scheme").GetString().ShouldBe("bearer");
     }
 
@@ -62,7 +62,7 @@ public sealed class ApiDescriptionTests
     }
 
     [Fact]
-    public async Task Each_operation_has_a_name_and_says_when_it_gives_which_answer()
+    public async Task OpenAPI_operations_have_unique_IDs_described_parameters_and_response_headers()
     {
         await using var service = await TestService.StartAsync();
 
@@ -72,14 +72,14 @@ public sealed class ApiDescriptionTests
             .EnumerateObject()
             .SelectMany(path => path.Value.EnumerateObject().Select(method => (Name: $"{method.Name} {path.Name}", method.Value)))
             .ToList();
-        operations.Where(one => !one.Value.TryGetProperty("operationId", out _)).Select(one => one.Name).ShouldBeEmpty();
-        operations.Select(one => one.Value.GetProperty("operationId").GetString()).ShouldBeUnique();
+        operations.Where(operation => !operation.Value.TryGetProperty("operationId", out _)).Select(operation => operation.Name).ShouldBeEmpty();
+        operations.Select(operation => operation.Value.GetProperty("operationId").GetString()).ShouldBeUnique();
         operations.SelectMany(
-            one => one.Value.TryGetProperty("parameters", out var all)
-                ? all.EnumerateArray().Where(parameter => !parameter.TryGetProperty("description", out _)).Select(parameter => $"{one.Name}: {parameter}")
+            operation => operation.Value.TryGetProperty("parameters", out var all)
+                ? all.EnumerateArray().Where(parameter => !parameter.TryGetProperty("description", out _)).Select(parameter => $"{operation.Name}: {parameter}")
                 : [])
             .ShouldBeEmpty();
-        operations.SelectMany(one => one.Value.GetProperty("responses").EnumerateObject())
+        operations.SelectMany(operation => operation.Value.GetProperty("responses").EnumerateObject())
             .Where(
                 response => response.Name is "429" or "503"
                     && response.Value.TryGetProperty("content", out var content)
@@ -93,7 +93,7 @@ public sealed class ApiDescriptionTests
     }
 
     [Fact]
-    public async Task Each_field_has_a_type_and_a_description()
+    public async Task OpenAPI_schema_fields_have_a_type_and_a_description()
     {
         await using var service = await TestService.StartAsync();
 
@@ -122,12 +122,12 @@ public sealed class ApiDescriptionTests
         Field("ProblemDetails", "maxWait").ShouldContain("\"type\": \"number\"");
     }
 
-    private static IEnumerable<string?> ParametersOf(JsonElement document, string path, string method) =>
+    private static IEnumerable<string?> GetParameters(JsonElement document, string path, string method) =>
         document.GetProperty("paths")
             .GetProperty(path).GetProperty(method).GetProperty("parameters").EnumerateArray()
             .Select(parameter => parameter.GetProperty("name").GetString());
 
-    private static IEnumerable<string> ResponsesOf(JsonElement document, string path, string method) =>
+    private static IEnumerable<string> GetResponses(JsonElement document, string path, string method) =>
         document.GetProperty("paths")
             .GetProperty(path).GetProperty(method).GetProperty("responses").EnumerateObject()
             .Select(response => response.Name)

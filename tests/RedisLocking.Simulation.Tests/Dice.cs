@@ -5,17 +5,17 @@ internal sealed class Dice(int seed) : Random
 {
     private ulong _state = (ulong)seed;
 
-    /// <summary>Returns a number from <paramref name="least"/> to <paramref name="most"/>, inclusive.</summary>
-    public int Between(int least, int most) => least + (int)(NextDouble() * (most - least + 1));
+    /// <summary>Returns a number from <paramref name="min"/> to <paramref name="max"/>, inclusive.</summary>
+    public int Between(int min, int max) => min + (int)(NextDouble() * (max - min + 1));
 
     public bool Chance(double probability) => NextDouble() < probability;
 
     public T OneOf<T>(params ReadOnlySpan<T> choices) => choices[Between(0, choices.Length - 1)];
 
-    public TimeSpan UpTo(TimeSpan longest) => longest * NextDouble();
+    public TimeSpan UpTo(TimeSpan max) => max * NextDouble();
 
     /// <summary>Returns a duration for which each order of magnitude is equally likely.</summary>
-    public TimeSpan Scale(TimeSpan shortest, TimeSpan longest) => shortest * Math.Pow(longest / shortest, NextDouble());
+    public TimeSpan Scale(TimeSpan min, TimeSpan max) => min * Math.Pow(max / min, NextDouble());
 
     public override double NextDouble()
     {

@@ -10,7 +10,7 @@ public sealed class SimulationTests
     [Tier.System]
     public async Task Every_seed_keeps_the_promises()
     {
-        var output = await OutputOfAsync("play", "1", "10000", "40");
+        var output = await GetOutputAsync("play", "1", "10000", "40");
 
         output.Trim().ShouldBe("10000 passed, 0 failed", output);
     }
@@ -23,15 +23,15 @@ public sealed class SimulationTests
     [InlineData("458937")] // A join arrives during a hold-off, after its leave.
     [InlineData("664607")] // A permit that Redis has lost is passed during its turn, after the budget.
     [InlineData("751969")] // A promoted replica has the reader, but not its upgrade.
-    public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) =>
-        (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
+    public async Task Seed_with_a_rare_race_keeps_the_promises(string seed) =>
+        (await GetOutputAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
 
     [Fact]
     [Tier.System]
-    public async Task A_seed_repeats_its_run_in_another_process_and_after_other_seeds()
+    public async Task Seed_reproduces_its_run_in_another_process_and_after_other_seeds()
     {
-        var all = await OutputOfAsync("trace", "1", "200");
-        var last = await OutputOfAsync("trace", "51", "150");
+        var all = await GetOutputAsync("trace", "1", "200");
+        var last = await GetOutputAsync("trace", "51", "150");
 
         last.ShouldStartWith("Seed 51:");
         all.EndsWith(last, StringComparison.Ordinal).ShouldBeTrue();
@@ -39,9 +39,9 @@ public sealed class SimulationTests
 
     [Fact]
     [Tier.System]
-    public async Task The_seeds_reach_every_script_fault_and_outcome()
+    public async Task Seeds_cover_every_script_fault_and_outcome()
     {
-        var trace = await OutputOfAsync("trace", "1", "500");
+        var trace = await GetOutputAsync("trace", "1", "500");
 
         string[] families = ["Mutexes", "Permits"], operations = ["acquire", "ask", "stay", "renew", "extend", "release", "leave"];
         string[] expected =
@@ -59,9 +59,9 @@ public sealed class SimulationTests
     }
 
     [Fact]
-    public void The_coordinator_asserts_in_tests() => (AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn).ShouldBeTrue();
+    public void Coordinator_assertions_are_enabled_in_tests() => (AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn).ShouldBeTrue();
 
-    private static async Task<string> OutputOfAsync(params string[] arguments)
+    private static async Task<string> GetOutputAsync(params string[] arguments)
     {
         using var seeds = Process.Start(new ProcessStartInfo("dotnet", [typeof(Seeds).Assembly.Location, .. arguments]) { RedirectStandardOutput = true })!;
         return await seeds.StandardOutput.ReadToEndAsync();

@@ -14,9 +14,9 @@ public sealed class HistoryTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Fact]
-    public async Task History_OfOneLease_HasItsGrantAndItsReleaseWithTimeAndToken()
+    public async Task History_records_the_acquisition_and_release_with_their_time_and_token()
     {
-        var began = _time.GetUtcNow();
+        var startedAt = _time.GetUtcNow();
         var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         _time.Advance(TimeSpan.FromSeconds(2));
 
@@ -25,21 +25,21 @@ public sealed class HistoryTests : IAsyncDisposable
 
         _locks.History.ShouldBe(
         [
-            new LockEvent(LockEventKind.Acquired, "order:42", lease.FencingToken, began),
-            new LockEvent(LockEventKind.Released, "order:42", lease.FencingToken, began + TimeSpan.FromSeconds(2)),
+            new LockEvent(LockEventKind.Acquired, "order:42", lease.FencingToken, startedAt),
+            new LockEvent(LockEventKind.Released, "order:42", lease.FencingToken, startedAt + TimeSpan.FromSeconds(2)),
         ]);
     }
 
     [Fact]
-    public async Task History_OfSeveralLocksTogether_HasEachOfThem()
+    public async Task History_records_each_lock_of_AllOf()
     {
         await (await _locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
-        _locks.History.Select(happened => $"{happened.Kind} {happened.Name}").ShouldBe(["Acquired a", "Acquired b", "Released a", "Released b"]);
+        _locks.History.Select(lockEvent => $"{lockEvent.Kind} {lockEvent.Name}").ShouldBe(["Acquired a", "Acquired b", "Released a", "Released b"]);
     }
 
     [Fact]
-    public async Task History_OfALeaseThatWasHeldForItsMaxHold_SaysThatItWasLost()
+    public async Task History_records_a_lease_that_reached_MaxHold_as_lost()
     {
         var lease = await _locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(5) }).AcquireAsync(TimeSpan.Zero);
         var lost = lease.Lost;
@@ -52,16 +52,16 @@ public sealed class HistoryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task History_InALine_ReadsLikeOne()
+    public async Task History_event_formats_as_one_readable_line()
     {
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         (await _locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
-        _locks.History.Select(happened => happened.ToString()).ShouldBe([$"Acquired order:42 #{lease.FencingToken}", "Refused order:42"]);
+        _locks.History.Select(lockEvent => lockEvent.ToString()).ShouldBe([$"Acquired order:42 #{lease.FencingToken}", "Refused order:42"]);
     }
 
     [Fact]
-    public async Task History_AfterItWasRead_DoesNotChange()
+    public async Task History_returns_a_snapshot()
     {
         var before = _locks.History;
 
@@ -71,7 +71,7 @@ public sealed class HistoryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Held_HasANameForEachHolderInTheOrderOfTheirGrants()
+    public async Task Held_lists_one_name_per_holder_in_acquisition_order()
     {
         await using var second = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
         await using var first = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -81,7 +81,7 @@ public sealed class HistoryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Dispose_ThenALockIsAskedFor_NamesTheProviderThatWasDisposed()
+    public async Task Disposed_TestLocks_throws_ObjectDisposedException_with_its_name()
     {
         await _locks.DisposeAsync();
 
@@ -89,7 +89,7 @@ public sealed class HistoryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task AllOf_LocksOfAnotherTest_AreRefused()
+    public async Task AllOf_rejects_locks_of_another_TestLocks_instance()
     {
         await using var others = new TestLocks();
 

@@ -40,11 +40,11 @@ internal static class Providers
     /// <summary>Completes when the lease is lost, with the time since the call.</summary>
     public static async Task<TimeSpan> UntilLostAsync(this ILockLease lease, TimeSpan atMost)
     {
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = lease.Lost.Register(() => lost.TrySetResult());
         await lost.Task.WaitAsync(atMost);
-        return TimeProvider.System.GetElapsedTime(began);
+        return TimeProvider.System.GetElapsedTime(startedAt);
     }
 
     /// <summary>Acquires and releases a mutex.</summary>

@@ -7,7 +7,7 @@ public sealed record Document(int Id, string Title, string Text, string? SavedBy
     public const int MaxLength = 100_000;
 
     /// <summary>Returns whether the text can be stored. PostgreSQL doesn't allow the character U+0000.</summary>
-    public static bool IsText(string? text) => text is { Length: <= MaxLength } && !text.Contains('\0', StringComparison.Ordinal);
+    public static bool IsValidText(string? text) => text is { Length: <= MaxLength } && !text.Contains('\0', StringComparison.Ordinal);
 
     /// <summary>Gets the documents that are created when the sample first starts.</summary>
     public static IReadOnlyList<Document> Examples { get; } =

@@ -7,7 +7,7 @@ public sealed class MemoryDocumentStore : IDocumentStore
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<int, Document> _documents = new(Document.Examples.ToDictionary(document => document.Id));
-    private readonly Dictionary<LockName, FencingToken> _seen = [];
+    private readonly Dictionary<LockName, FencingToken> _highestTokens = [];
 
     public Task<IReadOnlyList<Document>> ListAsync()
     {
@@ -47,8 +47,8 @@ public sealed class MemoryDocumentStore : IDocumentStore
         ArgumentNullException.ThrowIfNull(forced);
         lock (_gate)
         {
-            if (_seen.GetValueOrDefault(forced.Name) < forced.FencingToken)
-                _seen[forced.Name] = forced.FencingToken;
+            if (_highestTokens.GetValueOrDefault(forced.Name) < forced.FencingToken)
+                _highestTokens[forced.Name] = forced.FencingToken;
         }
 
         return Task.CompletedTask;
@@ -58,9 +58,9 @@ public sealed class MemoryDocumentStore : IDocumentStore
     {
         ArgumentNullException.ThrowIfNull(lease);
         lease.ThrowIfLost();
-        if (lease.FencingToken < _seen.GetValueOrDefault(lease.Name))
+        if (lease.FencingToken < _highestTokens.GetValueOrDefault(lease.Name))
             throw new LockLostException(
                 lease.Name, $"A write under lock '{lease.Name}' was rejected because the store has a newer token than {lease.FencingToken}.");
-        _seen[lease.Name] = lease.FencingToken;
+        _highestTokens[lease.Name] = lease.FencingToken;
     }
 }

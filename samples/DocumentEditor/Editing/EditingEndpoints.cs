@@ -25,7 +25,7 @@ public static class EditingEndpoints
         var mutex = locks.Mutex(DocumentLock.Name(id), new LeaseOptions { Owner = user.Identity?.Name });
         await using var lease = await mutex.TryAcquireAsync(ct);
         if (lease is null)
-            return Problems.SomebodyElseEdits((await editors.FindAsync(id, ct))?.Name);
+            return Problems.LockedByAnotherUser((await editors.FindAsync(id, ct))?.Name);
 
         if (await documents.OpenAsync(id, lease) is not { } document)
             return Results.NotFound();
@@ -47,7 +47,7 @@ public static class EditingEndpoints
     {
         if (locks.FindEdit(request.Handle, id, user.Identity?.Name) is not { } edit)
             return Problems.NotYourEdit();
-        if (!Document.IsText(request.Text))
+        if (!Document.IsValidText(request.Text))
             return Problems.InvalidText();
 
         // HoldAsync throws LockLostException if the lease is no longer valid. The request's cancellation token isn't passed, so a client that
@@ -59,16 +59,16 @@ public static class EditingEndpoints
         }
         catch (Exception failure) when (failure is not LockLostException)
         {
-            await LeaveToItsHandleAsync(lease); // The save failed. Keep the lock so that the editor can retry.
+            await TryDetachAsync(lease); // The save failed. Keep the lock so that the editor can retry.
             throw;
         }
 
         if (!request.Close)
-            await LeaveToItsHandleAsync(lease);
+            await TryDetachAsync(lease);
         return Results.NoContent();
     }
 
-    private static async Task LeaveToItsHandleAsync(ILockLease lease)
+    private static async Task TryDetachAsync(ILockLease lease)
     {
         try
         {

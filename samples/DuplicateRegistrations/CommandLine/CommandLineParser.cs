@@ -25,15 +25,15 @@ internal static class CommandLineParser
     public static JobOptions Parse(IReadOnlyList<string> arguments)
     {
         var options = new JobOptions();
-        var rest = new Queue<string>(arguments.SelectMany(SplitAtEquals));
-        while (rest.TryDequeue(out var option))
+        var remaining = new Queue<string>(arguments.SelectMany(SplitAtEquals));
+        while (remaining.TryDequeue(out var option))
         {
             options = option switch
             {
-                "--servers" => options with { Servers = Number(option, rest, 16) },
-                "--users" => options with { Users = Number(option, rest, 10_000) },
-                "--requests" => options with { Requests = Number(option, rest, 1_000) },
-                "--redis" => options with { Redis = Endpoint(option, rest) },
+                "--servers" => options with { Servers = ReadNumber(option, remaining, 16) },
+                "--users" => options with { Users = ReadNumber(option, remaining, 10_000) },
+                "--requests" => options with { Requests = ReadNumber(option, remaining, 1_000) },
+                "--redis" => options with { Redis = ReadEndpoint(option, remaining) },
                 "--json" => options with { Json = true },
                 "--help" or "-h" or "-?" => options with { Help = true },
                 _ => throw new UsageException($"'{option}' is no option of this program."),
@@ -46,17 +46,17 @@ internal static class CommandLineParser
     private static string[] SplitAtEquals(string argument) =>
         argument.StartsWith("--", StringComparison.Ordinal) ? argument.Split('=', 2) : [argument];
 
-    private static int Number(string option, Queue<string> rest, int max)
+    private static int ReadNumber(string option, Queue<string> remaining, int max)
     {
-        var text = Value(option, rest);
+        var text = ReadValue(option, remaining);
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max
             ? number
             : throw new UsageException($"{option} must be a whole number from 1 to {max}, not '{text}'.");
     }
 
-    private static string Endpoint(string option, Queue<string> rest)
+    private static string ReadEndpoint(string option, Queue<string> remaining)
     {
-        var text = Value(option, rest);
+        var text = ReadValue(option, remaining);
         var colon = text.LastIndexOf(':');
         var isEndpoint = colon > 0
             && !text.AsSpan().ContainsAny(", =")
@@ -64,8 +64,8 @@ internal static class CommandLineParser
         return isEndpoint ? text : throw new UsageException($"{option} must be HOST:PORT, as in 127.0.0.1:6379, not '{text}'.");
     }
 
-    private static string Value(string option, Queue<string> rest) =>
-        rest.TryDequeue(out var value) && !value.StartsWith("--", StringComparison.Ordinal)
+    private static string ReadValue(string option, Queue<string> remaining) =>
+        remaining.TryDequeue(out var value) && !value.StartsWith("--", StringComparison.Ordinal)
             ? value
             : throw new UsageException($"{option} needs a value.");
 }

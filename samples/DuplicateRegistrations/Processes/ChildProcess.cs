@@ -9,7 +9,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     /// A shell script that runs the child and stops it when the shell's standard input closes. That happens when this process closes the stream
     /// or exits. Signal handlers aren't enough, because they don't run after <c>kill -9</c>.
     /// </summary>
-    private const string Leash = """
+    private const string WatchdogScript = """
         trap '' INT HUP
         exec 3<&0
         "$@" 3<&- & child=$!
@@ -19,8 +19,8 @@ internal sealed class ChildProcess : IAsyncDisposable
         exit $status
         """;
 
-    private const int LinesKept = 20;
-    private static readonly TimeSpan StopWait = TimeSpan.FromSeconds(15);
+    private const int MaxRetainedLines = 20;
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Process _process;
     private readonly string _name;
@@ -30,8 +30,8 @@ internal sealed class ChildProcess : IAsyncDisposable
     {
         _name = name;
         _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += (_, line) => Keep(line.Data, onLine);
-        _process.ErrorDataReceived += (_, line) => Keep(line.Data, onLine);
+        _process.OutputDataReceived += (_, line) => RecordLine(line.Data, onLine);
+        _process.ErrorDataReceived += (_, line) => RecordLine(line.Data, onLine);
     }
 
     /// <summary>Starts the program and calls <paramref name="onLine"/> for each line of its output.</summary>
@@ -39,7 +39,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     {
         IEnumerable<string> command = OperatingSystem.IsWindows()
             ? [program, .. arguments]
-            : ["/bin/sh", "-c", Leash, "sh", program, .. arguments];
+            : ["/bin/sh", "-c", WatchdogScript, "sh", program, .. arguments];
         var start = new ProcessStartInfo(command.First(), command.Skip(1))
         {
             WorkingDirectory = folder,
@@ -56,18 +56,18 @@ internal sealed class ChildProcess : IAsyncDisposable
     }
 
     /// <summary>Waits for <paramref name="ready"/>, which the caller completes when the child prints its startup message.</summary>
-    /// <exception cref="ChildFailedException">The child exited, or wasn't ready within <paramref name="atMost"/>.</exception>
-    public async Task<T> WhenReadyAsync<T>(Task<T> ready, TimeSpan atMost, CancellationToken cancellationToken)
+    /// <exception cref="ChildFailedException">The child exited, or wasn't ready within <paramref name="timeout"/>.</exception>
+    public async Task<T> WhenReadyAsync<T>(Task<T> ready, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var stopWaiting = new CancellationTokenSource();
-        var ended = _process.WaitForExitAsync(stopWaiting.Token);
+        var exited = _process.WaitForExitAsync(stopWaiting.Token);
         try
         {
-            await Task.WhenAny(ready, ended).WaitAsync(atMost, cancellationToken);
+            await Task.WhenAny(ready, exited).WaitAsync(timeout, cancellationToken);
         }
         catch (TimeoutException)
         {
-            throw new ChildFailedException($"{_name} was not ready after {atMost.TotalSeconds:0} s.{Output()}");
+            throw new ChildFailedException($"{_name} was not ready after {timeout.TotalSeconds:0} s.{FormatOutput()}");
         }
         finally
         {
@@ -76,7 +76,7 @@ internal sealed class ChildProcess : IAsyncDisposable
 
         return ready.IsCompleted
             ? await ready
-            : throw new ChildFailedException($"{_name} ended with exit code {_process.ExitCode} before it was ready.{Output()}");
+            : throw new ChildFailedException($"{_name} ended with exit code {_process.ExitCode} before it was ready.{FormatOutput()}");
     }
 
     public async ValueTask DisposeAsync()
@@ -87,7 +87,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         try
         {
             _process.StandardInput.Close();
-            await _process.WaitForExitAsync().WaitAsync(StopWait);
+            await _process.WaitForExitAsync().WaitAsync(StopTimeout);
         }
         catch (TimeoutException)
         {
@@ -100,7 +100,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         }
     }
 
-    private void Keep(string? line, Action<string> onLine)
+    private void RecordLine(string? line, Action<string> onLine)
     {
         if (line is null)
             return;
@@ -108,14 +108,14 @@ internal sealed class ChildProcess : IAsyncDisposable
         lock (_lastLines)
         {
             _lastLines.Enqueue(line);
-            if (_lastLines.Count > LinesKept)
+            if (_lastLines.Count > MaxRetainedLines)
                 _lastLines.Dequeue();
         }
 
         onLine(line);
     }
 
-    private string Output()
+    private string FormatOutput()
     {
         lock (_lastLines)
             return _lastLines.Count == 0 ? "" : $" It wrote:{Environment.NewLine}{string.Join(Environment.NewLine, _lastLines)}";

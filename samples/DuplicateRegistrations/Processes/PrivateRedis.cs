@@ -7,8 +7,8 @@ namespace DuplicateRegistrations.Processes;
 /// <summary>Runs a dedicated redis-server on a loopback port, without persistence.</summary>
 internal sealed class PrivateRedis : IAsyncDisposable
 {
-    private const int PortsTried = 3;
-    private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(30);
+    private const int MaxAttempts = 3;
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ChildProcess _server;
 
@@ -35,7 +35,7 @@ internal sealed class PrivateRedis : IAsyncDisposable
             {
                 return await StartOnceAsync(program, FreePort(), cancellationToken);
             }
-            catch (ChildFailedException) when (attempt < PortsTried)
+            catch (ChildFailedException) when (attempt < MaxAttempts)
             {
                 // Another process might have bound the port after it was selected.
                 continue;
@@ -58,7 +58,7 @@ internal sealed class PrivateRedis : IAsyncDisposable
 
         try
         {
-            return new PrivateRedis(server, await server.WhenReadyAsync(ready.Task, StartWait, cancellationToken));
+            return new PrivateRedis(server, await server.WhenReadyAsync(ready.Task, StartTimeout, cancellationToken));
         }
         catch
         {

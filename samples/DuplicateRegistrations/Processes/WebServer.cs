@@ -6,7 +6,7 @@ namespace DuplicateRegistrations.Processes;
 /// <summary>Runs one of the sample's web servers in a separate process, on a dynamically assigned port.</summary>
 internal sealed partial class WebServer : IAsyncDisposable
 {
-    private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ChildProcess _process;
 
@@ -43,7 +43,7 @@ internal sealed partial class WebServer : IAsyncDisposable
 
         try
         {
-            return new WebServer(process, await process.WhenReadyAsync(listening.Task, StartWait, cancellationToken));
+            return new WebServer(process, await process.WhenReadyAsync(listening.Task, StartTimeout, cancellationToken));
         }
         catch
         {

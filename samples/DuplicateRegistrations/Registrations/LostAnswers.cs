@@ -8,7 +8,7 @@ namespace DuplicateRegistrations.Registrations;
 /// <param name="Registered">The number of clients that eventually received 201 with the ID of their only row.</param>
 internal sealed record LostAnswers(int Clients, int Lost, int Registered)
 {
-    private const int MostClients = 20;
+    private const int MaxClients = 20;
 
     /// <param name="site">The servers. A client sends its retry to the next server.</param>
     /// <param name="client">Sends the requests.</param>
@@ -16,7 +16,7 @@ internal sealed record LostAnswers(int Clients, int Lost, int Registered)
     /// <param name="cancellationToken">Stops the run.</param>
     public static async Task<LostAnswers> RunAsync(RegistrationSite site, RegistrationClient client, int clients, CancellationToken cancellationToken)
     {
-        var result = new LostAnswers(Math.Min(clients, MostClients), Lost: 0, Registered: 0);
+        var result = new LostAnswers(Math.Min(clients, MaxClients), Lost: 0, Registered: 0);
         for (var number = 0; number < result.Clients; number++)
         {
             var name = $"hung-up-{number}";

@@ -9,32 +9,32 @@ internal sealed class RegistrationClient : IDisposable
 {
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
 
-    public async Task<Answer> RegisterAsync(Uri api, string userName, CancellationToken cancellationToken)
+    public async Task<RegistrationOutcome> RegisterAsync(Uri api, string userName, CancellationToken cancellationToken)
     {
         try
         {
             using var response = await _http.PostAsJsonAsync(new Uri(api, "users"), new { userName }, cancellationToken);
             if (response.StatusCode == HttpStatusCode.Created)
-                return new Answer(AnswerKind.Created, "created");
+                return new RegistrationOutcome(OutcomeKind.Created, "created");
 
             var problem = (await response.Content.ReadFromJsonAsync<Problem>(cancellationToken))?.Type;
-            return new Answer(KindOf(response.StatusCode, problem), $"status {(int)response.StatusCode}, {problem}");
+            return new RegistrationOutcome(GetKind(response.StatusCode, problem), $"status {(int)response.StatusCode}, {problem}");
         }
         catch (Exception failure) when (failure is HttpRequestException or JsonException or TaskCanceledException { InnerException: TimeoutException })
         {
-            return new Answer(AnswerKind.Unexpected, failure.Message);
+            return new RegistrationOutcome(OutcomeKind.Unexpected, failure.Message);
         }
     }
 
     /// <summary>Sends a registration with an idempotency key, and disconnects after a timeout.</summary>
     /// <returns>Whether the response arrived in time.</returns>
-    public async Task<bool> TryRegisterAsync(Uri api, string userName, Guid key, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<bool> TryRegisterAsync(Uri api, string userName, Guid key, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var hangingUp = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        hangingUp.CancelAfter(patience);
+        using var disconnect = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        disconnect.CancelAfter(timeout);
         try
         {
-            using var response = await SendAsync(api, userName, key, hangingUp.Token);
+            using var response = await SendAsync(api, userName, key, disconnect.Token);
             return true;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -53,7 +53,7 @@ internal sealed class RegistrationClient : IDisposable
             if (response.StatusCode == HttpStatusCode.Created)
                 return (await response.Content.ReadFromJsonAsync<UserRow>(cancellationToken))!.Id;
             if (response.StatusCode != HttpStatusCode.ServiceUnavailable
-                && KindOf(response.StatusCode, (await response.Content.ReadFromJsonAsync<Problem>(cancellationToken))?.Type) != AnswerKind.InProgress)
+                && GetKind(response.StatusCode, (await response.Content.ReadFromJsonAsync<Problem>(cancellationToken))?.Type) != OutcomeKind.InProgress)
             {
                 return null;
             }
@@ -88,11 +88,11 @@ internal sealed class RegistrationClient : IDisposable
         return await _http.SendAsync(request, cancellationToken);
     }
 
-    private static AnswerKind KindOf(HttpStatusCode status, string? problem) => (status, problem) switch
+    private static OutcomeKind GetKind(HttpStatusCode status, string? problem) => (status, problem) switch
     {
-        (HttpStatusCode.Conflict, "urn:redislocking:samples:RegistrationInProgress") => AnswerKind.InProgress,
-        (HttpStatusCode.Conflict, "urn:redislocking:samples:UserAlreadyRegistered") => AnswerKind.AlreadyRegistered,
-        _ => AnswerKind.Unexpected,
+        (HttpStatusCode.Conflict, "urn:redislocking:samples:RegistrationInProgress") => OutcomeKind.InProgress,
+        (HttpStatusCode.Conflict, "urn:redislocking:samples:UserAlreadyRegistered") => OutcomeKind.AlreadyRegistered,
+        _ => OutcomeKind.Unexpected,
     };
 
     private sealed record Problem(string? Type);

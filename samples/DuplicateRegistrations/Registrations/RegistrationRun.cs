@@ -19,15 +19,15 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         using var client = new RegistrationClient();
         await WarmUpAsync(site, client, cancellationToken);
 
-        var answers = new Answers();
+        var responses = new ResponseCounts();
         for (var done = 0; done < _users.Length; done++)
         {
             usersDone(done);
-            await FireAsync(site, client, _users[done], answers, cancellationToken);
+            await SendBurstAsync(site, client, _users[done], responses, cancellationToken);
         }
 
         usersDone(_users.Length);
-        var result = await InspectAsync(site, client, answers, redis.CountLocks(_keySpace), cancellationToken);
+        var result = await InspectAsync(site, client, responses, redis.CountLocks(_keySpace), cancellationToken);
         return useLock ? result with { LostAnswers = await LostAnswers.RunAsync(site, client, options.Users, cancellationToken) } : result;
     }
 
@@ -54,12 +54,12 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         }
     }
 
-    private async Task FireAsync(RegistrationSite site, RegistrationClient client, string user, Answers answers, CancellationToken cancellationToken) =>
+    private async Task SendBurstAsync(RegistrationSite site, RegistrationClient client, string user, ResponseCounts responses, CancellationToken cancellationToken) =>
         await Task.WhenAll(Enumerable.Range(0, options.Requests).Select(async number =>
-            answers.Add(await client.RegisterAsync(site.Apis[number % site.Apis.Count], user, cancellationToken))));
+            responses.Add(await client.RegisterAsync(site.Apis[number % site.Apis.Count], user, cancellationToken))));
 
     private async Task<RunResult> InspectAsync(
-        RegistrationSite site, RegistrationClient client, Answers answers, int locksLeft, CancellationToken cancellationToken)
+        RegistrationSite site, RegistrationClient client, ResponseCounts responses, int locksLeft, CancellationToken cancellationToken)
     {
         var stored = 0;
         var onceEach = true;
@@ -71,6 +71,6 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         }
 
         var points = await client.TotalPointsAsync(site.PointsService, cancellationToken);
-        return new RunResult(_users.Length, answers, stored, points, locksLeft, onceEach && points == (long)WelcomePoints * _users.Length);
+        return new RunResult(_users.Length, responses, stored, points, locksLeft, onceEach && points == (long)WelcomePoints * _users.Length);
     }
 }

@@ -2,21 +2,21 @@ namespace DuplicateRegistrations.Registrations;
 
 /// <summary>Represents the result of one run.</summary>
 /// <param name="Users">The number of distinct users.</param>
-/// <param name="Answers">The responses that they received.</param>
+/// <param name="Responses">The responses that they received.</param>
 /// <param name="UsersStored">The number of stored rows.</param>
 /// <param name="PointsGranted">The total number of points that the points service granted.</param>
 /// <param name="LocksLeft">The number of locks that are still held after all requests have completed.</param>
 /// <param name="OnceEach">Whether every user has exactly one row and received the welcome points once.</param>
-internal sealed record RunResult(int Users, Answers Answers, int UsersStored, long PointsGranted, int LocksLeft, bool OnceEach)
+internal sealed record RunResult(int Users, ResponseCounts Responses, int UsersStored, long PointsGranted, int LocksLeft, bool OnceEach)
 {
     /// <summary>Gets the result for the clients that disconnected and retried, or null for the run without the lock.</summary>
     public LostAnswers? LostAnswers { get; init; }
 
     /// <summary>Gets whether each user was registered once, all duplicates were rejected, no lock remains, and every retry succeeded.</summary>
-    public bool IsAsItShouldBe =>
+    public bool IsCorrect =>
         OnceEach
-            && Answers.Created == Users
-            && Answers.Unexpected == 0
+            && Responses.Created == Users
+            && Responses.Unexpected == 0
             && LocksLeft == 0
             && (LostAnswers is null || LostAnswers.Registered == LostAnswers.Clients);
 }

@@ -48,8 +48,8 @@ internal sealed class SharedRedis : IAsyncDisposable
     }
 
     // Keys uses SCAN, which doesn't block a shared server. The prefix contains no pattern characters, so it needs no escaping.
-    private IEnumerable<RedisKey> Keys(string beginning) =>
-        _connection.GetServer(_connection.GetEndPoints()[0]).Keys(pattern: $"{beginning}*", pageSize: 1_000);
+    private IEnumerable<RedisKey> Keys(string keyPrefix) =>
+        _connection.GetServer(_connection.GetEndPoints()[0]).Keys(pattern: $"{keyPrefix}*", pageSize: 1_000);
 }
 
 /// <summary>The exception that is thrown when the job can't connect to Redis.</summary>

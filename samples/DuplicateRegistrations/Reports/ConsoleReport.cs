@@ -16,12 +16,12 @@ internal static class ConsoleReport
             .AddColumn(new TableColumn("without the lock").RightAligned())
             .AddColumn(new TableColumn("with the lock").RightAligned());
         Row("users", without.Users, with.Users);
-        Row("requests", without.Answers.All, with.Answers.All);
+        Row("requests", without.Responses.All, with.Responses.All);
         table.AddEmptyRow();
-        Row("201 Created", without.Answers.Created, with.Answers.Created);
-        Row("409 RegistrationInProgress", without.Answers.Conflicts, with.Answers.Conflicts);
-        Row("409 UserAlreadyRegistered", without.Answers.AlreadyRegistered, with.Answers.AlreadyRegistered);
-        Row("anything else", without.Answers.Unexpected, with.Answers.Unexpected);
+        Row("201 Created", without.Responses.Created, with.Responses.Created);
+        Row("409 RegistrationInProgress", without.Responses.Conflicts, with.Responses.Conflicts);
+        Row("409 UserAlreadyRegistered", without.Responses.AlreadyRegistered, with.Responses.AlreadyRegistered);
+        Row("anything else", without.Responses.Unexpected, with.Responses.Unexpected);
         table.AddEmptyRow();
         Row("rows stored", without.UsersStored, with.UsersStored);
         Row("points granted", without.PointsGranted, with.PointsGranted);
@@ -29,8 +29,8 @@ internal static class ConsoleReport
         console.WriteLine();
         console.Write(table);
 
-        foreach (var (surprise, count) in without.Answers.Surprises.Concat(with.Answers.Surprises))
-            console.MarkupLineInterpolated($"[yellow]{count} × {surprise}[/]");
+        foreach (var (description, count) in without.Responses.UnexpectedByDescription.Concat(with.Responses.UnexpectedByDescription))
+            console.MarkupLineInterpolated($"[yellow]{count} × {description}[/]");
 
         console.MarkupLineInterpolated($"Without the lock: {without.UsersStored} rows for {without.Users} users.");
         if (with.LostAnswers is { } lost)
@@ -40,12 +40,12 @@ internal static class ConsoleReport
                 $"All clients retried with the same Idempotency-Key, and {lost.Registered} received 201 with the ID of their only row.");
         }
 
-        if (with.IsAsItShouldBe)
+        if (with.IsCorrect)
             console.MarkupLineInterpolated($"[green]With the lock: every user was registered once, everyone else got 409, and no lock was left behind.[/]");
         else
             console.MarkupLineInterpolated($"[red]With the lock: a check failed. See the table.[/]");
 
-        void Row(string what, long? withoutLock, long? withLock) => table.AddRow(what, Text(withoutLock), Text(withLock));
+        void Row(string label, long? withoutLock, long? withLock) => table.AddRow(label, Text(withoutLock), Text(withLock));
     }
 
     private static string Text(long? number) => number?.ToString("N0", CultureInfo.InvariantCulture) ?? "–";

@@ -10,7 +10,7 @@ internal static class JsonReport
 
     public static string Write(JobResult result)
     {
-        var answers = result.WithLock.Answers;
+        var responses = result.WithLock.Responses;
         var withLock = result.WithLock;
         var withoutLock = result.WithoutLock;
         return JsonSerializer.Serialize(
@@ -19,11 +19,11 @@ internal static class JsonReport
                 result.Provider,
                 result.Servers,
                 withLock.Users,
-                Requests = answers.All,
-                answers.Created,
-                answers.Conflicts,
-                answers.AlreadyRegistered,
-                answers.Unexpected,
+                Requests = responses.All,
+                responses.Created,
+                responses.Conflicts,
+                responses.AlreadyRegistered,
+                responses.Unexpected,
                 withLock.UsersStored,
                 withLock.PointsGranted,
                 withLock.LocksLeft,

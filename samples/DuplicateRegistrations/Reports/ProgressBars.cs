@@ -22,11 +22,11 @@ internal sealed class ProgressBars : IJobProgress
             .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new ElapsedTimeColumn(), new SpinnerColumn())
             .StartAsync(context => job(new ProgressBars(console, context, users)));
 
-    public void Says(string sentence) => _console.MarkupLineInterpolated($"{sentence}");
+    public void ReportMessage(string message) => _console.MarkupLineInterpolated($"{message}");
 
-    public void WithoutLock(int usersDone) => Show(_withoutLock, usersDone);
+    public void ReportWithoutLock(int usersDone) => Show(_withoutLock, usersDone);
 
-    public void WithLock(int usersDone) => Show(_withLock, usersDone);
+    public void ReportWithLock(int usersDone) => Show(_withLock, usersDone);
 
     private static void Show(ProgressTask bar, int usersDone)
     {
@@ -39,15 +39,15 @@ internal sealed class ProgressBars : IJobProgress
 /// <summary>Ignores progress updates, so that the output contains only the JSON result.</summary>
 internal sealed class NoProgress : IJobProgress
 {
-    public void Says(string sentence)
+    public void ReportMessage(string message)
     {
     }
 
-    public void WithoutLock(int usersDone)
+    public void ReportWithoutLock(int usersDone)
     {
     }
 
-    public void WithLock(int usersDone)
+    public void ReportWithLock(int usersDone)
     {
     }
 }

@@ -5,7 +5,7 @@ namespace Transfers.Accounts;
 /// <summary>Moves money between accounts, either in one transaction or in multiple steps.</summary>
 public sealed class Bank(IVersionedStore store)
 {
-    private static readonly StmOptions Patient = new() { MaxAttempts = 1000 };
+    private static readonly StmOptions RetryOptions = new() { MaxAttempts = 1000 };
 
     public Task OpenAsync(string account, int balance) => store.PutAsync(Key(account), new Account { Balance = balance }, Expected.Absent).AsTask();
 
@@ -24,7 +24,7 @@ public sealed class Bank(IVersionedStore store)
             tx.Put(Key(to), payee);
             return true;
         },
-        Patient);
+        RetryOptions);
 
     /// <summary>
     /// Moves money in steps that each change one account, which works across hash slots. The debit is stored together with a record of the
@@ -36,11 +36,11 @@ public sealed class Bank(IVersionedStore store)
         while (true)
         {
             await FinishAsync(from);
-            switch (await LeaveAsync(from, to, amount))
+            switch (await DebitAsync(from, to, amount))
             {
-                case Departure.NotEnough:
+                case DebitResult.InsufficientFunds:
                     return false;
-                case Departure.Left:
+                case DebitResult.Debited:
                     await FinishAsync(from);
                     return true;
             }
@@ -63,7 +63,7 @@ public sealed class Bank(IVersionedStore store)
                 payee.Received[from] = transfer.Number;
                 tx.Put(Key(transfer.To), payee);
             },
-            Patient);
+            RetryOptions);
         await store.RunAsync(
             async tx =>
             {
@@ -73,40 +73,40 @@ public sealed class Bank(IVersionedStore store)
                 payer.Outgoing = null;
                 tx.Put(Key(from), payer);
             },
-            Patient);
+            RetryOptions);
     }
 
     /// <summary>Reads a consistent snapshot of the accounts. In Redis Cluster, a snapshot can't span multiple hash slots.</summary>
     public async Task<Ledger> ReadAsync(IReadOnlyList<string> accounts)
     {
         var entries = await store.GetAllAsync<Account>(accounts.Select(Key));
-        return new Ledger(accounts.Zip(entries).ToDictionary(one => one.First, one => one.Second!.Value));
+        return new Ledger(accounts.Zip(entries).ToDictionary(pair => pair.First, pair => pair.Second!.Value));
     }
 
-    private Task<Departure> LeaveAsync(string from, string to, int amount) => store.RunAsync(
+    private Task<DebitResult> DebitAsync(string from, string to, int amount) => store.RunAsync(
         async tx =>
         {
             var payer = await ReadAsync(tx, from);
             if (payer.Outgoing is not null)
-                return Departure.AnotherIsOnItsWay;
+                return DebitResult.TransferPending;
             if (payer.Balance < amount)
-                return Departure.NotEnough;
+                return DebitResult.InsufficientFunds;
             payer.Balance -= amount;
             payer.Outgoing = new Transfer(++payer.Sent, to, amount);
             tx.Put(Key(from), payer);
-            return Departure.Left;
+            return DebitResult.Debited;
         },
-        Patient);
+        RetryOptions);
 
     private static async Task<Account> ReadAsync(StmTransaction tx, string account) =>
         await tx.GetAsync<Account>(Key(account)) ?? throw new ArgumentException($"There is no account '{account}'.", nameof(account));
 
     private static string Key(string account) => $"account:{account}";
 
-    private enum Departure
+    private enum DebitResult
     {
-        Left,
-        NotEnough,
-        AnotherIsOnItsWay,
+        Debited,
+        InsufficientFunds,
+        TransferPending,
     }
 }

@@ -4,7 +4,7 @@ namespace Transfers.Accounts;
 public sealed class Ledger(IReadOnlyDictionary<string, Account> accounts)
 {
     /// <summary>Gets the sum of all balances and in-flight transfers, which must never change.</summary>
-    public long Total => accounts.Values.Sum(account => (long)account.Balance) + accounts.Sum(payer => OnItsWay(payer.Key, payer.Value));
+    public long Total => accounts.Values.Sum(account => (long)account.Balance) + accounts.Sum(payer => GetAmountInFlight(payer.Key, payer.Value));
 
     public long Sent => accounts.Values.Sum(account => account.Sent);
 
@@ -13,6 +13,6 @@ public sealed class Ledger(IReadOnlyDictionary<string, Account> accounts)
         payer.Value.Outgoing is null
         && accounts.Values.Select(payee => payee.Received.GetValueOrDefault(payer.Key)).Max() == payer.Value.Sent);
 
-    private long OnItsWay(string from, Account payer) =>
+    private long GetAmountInFlight(string from, Account payer) =>
         payer.Outgoing is { } transfer && !accounts[transfer.To].HasReceived(from, transfer.Number) ? transfer.Amount : 0;
 }

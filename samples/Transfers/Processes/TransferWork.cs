@@ -9,14 +9,14 @@ internal sealed class TransferWork(IVersionedStore store, string name)
 {
     public static IReadOnlyList<string> AccountNames { get; } = [.. Enumerable.Range(0, 100).Select(number => $"{number:00}")];
 
-    public const int FirstBalance = 1000;
+    public const int InitialBalance = 1000;
 
-    public async Task RunAsync(TimeSpan length, TimeProvider time)
+    public async Task RunAsync(TimeSpan duration, TimeProvider time)
     {
         var bank = new Bank(store);
-        var desk = new OrderDesk(store);
-        var began = time.GetTimestamp();
-        for (var round = 1; time.GetElapsedTime(began) < length; round++)
+        var orders = new OrderStore(store);
+        var startedAt = time.GetTimestamp();
+        for (var round = 1; time.GetElapsedTime(startedAt) < duration; round++)
         {
             var from = Random.Shared.Next(AccountNames.Count);
             var to = Random.Shared.Next(AccountNames.Count - 1);
@@ -32,9 +32,9 @@ internal sealed class TransferWork(IVersionedStore store, string name)
                     await bank.SendAsync(payer, payee, amount);
 
                 if (round % 100 == 0)
-                    await desk.AddLineAsync("audit", $"{name}: {round}");
+                    await orders.AddLineAsync("audit", $"{name}: {round}");
             }
-            catch (Exception passing) when (passing is StoreUnavailableException or StmConflictException)
+            catch (Exception exception) when (exception is StoreUnavailableException or StmConflictException)
             {
                 // The transfer might be pending. The next process that finds it completes it.
             }

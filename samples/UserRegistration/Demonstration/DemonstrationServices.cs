@@ -22,7 +22,7 @@ public static class DemonstrationServices
         {
             var store = builder.Services.Last(service => service.ServiceType == typeof(IUserStore)).ImplementationType!;
             builder.Services.AddSingleton<IUserStore>(provider =>
-                ActivatorUtilities.CreateInstance<ThoughtfulStore>(provider, ActivatorUtilities.CreateInstance(provider, store)));
+                ActivatorUtilities.CreateInstance<DelayingUserStore>(provider, ActivatorUtilities.CreateInstance(provider, store)));
         }
     }
 }

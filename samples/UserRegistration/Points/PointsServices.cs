@@ -21,7 +21,7 @@ public static class PointsServices
             return;
         }
 
-        builder.Services.AddSingleton<IPoints, OwnPoints>();
+        builder.Services.AddSingleton<IPoints, LocalPoints>();
         if (onRedis)
             builder.Services.AddSingleton<IPointsLedger, RedisPointsLedger>();
         else

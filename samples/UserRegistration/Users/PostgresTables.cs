@@ -4,7 +4,7 @@ using RedisLocking;
 namespace UserRegistration.Users;
 
 /// <summary>Creates missing tables at startup. Multiple instances can do so concurrently.</summary>
-public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence, SqlAnswerStore answers) : IHostedService
+public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence, SqlAnswerStore responseStore) : IHostedService
 {
     // The name deliberately has no unique constraint. Only the lock and its fencing token prevent duplicates.
     private const string Tables =
@@ -21,7 +21,7 @@ public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence, Sq
         await using var command = new NpgsqlCommand(Tables, connection);
         await command.ExecuteNonQueryAsync(cancellationToken);
         await fence.EnsureTableAsync(connection, cancellationToken);
-        await answers.EnsureTableAsync(cancellationToken);
+        await responseStore.EnsureTableAsync(cancellationToken);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -11,7 +11,7 @@ namespace UserRegistration.Users;
 /// instance that was paused until after its lease expired.
 /// </summary>
 public sealed class PostgresUserStore(
-    NpgsqlDataSource database, SqlFence fence, RegistrationAnswers answers, IOptions<RegistrationOptions> options) : IUserStore
+    NpgsqlDataSource database, SqlFence fence, RegistrationResponses responses, IOptions<RegistrationOptions> options) : IUserStore
 {
     private readonly bool _usesFence = options.Value is { UseLock: true, UseFence: true };
 
@@ -39,7 +39,7 @@ public sealed class PostgresUserStore(
         }
 
         await InsertAsync(connection, name, user, grant);
-        await answers.KeepAsync(transaction, registered);
+        await responses.StoreAsync(transaction, registered);
         await transaction.CommitAsync();
         return true;
     }

@@ -16,7 +16,7 @@ public static class UserStores
             builder.Services.AddSingleton(provider => new SqlAnswerStore(provider.GetRequiredService<NpgsqlDataSource>()));
             builder.Services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<SqlAnswerStore>());
             builder.Services.AddHttpContextAccessor();
-            builder.Services.AddSingleton<RegistrationAnswers>();
+            builder.Services.AddSingleton<RegistrationResponses>();
             builder.Services.AddHostedService<PostgresTables>();
             builder.Services.AddSingleton<IUserStore, PostgresUserStore>();
         }

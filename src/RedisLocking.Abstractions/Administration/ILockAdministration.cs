@@ -57,7 +57,7 @@ public interface ILockAdministration
     async ValueTask<LockPage> ListWaitedForAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         var page = await ListAsync(prefix, cursor, size, cancellationToken).ConfigureAwait(false);
-        return page with { Locks = [.. page.Locks.Where(one => one.Waiters > 0)] };
+        return page with { Locks = [.. page.Locks.Where(lockInfo => lockInfo.Waiters > 0)] };
     }
 
     /// <summary>

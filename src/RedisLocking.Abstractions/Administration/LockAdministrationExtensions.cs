@@ -18,8 +18,8 @@ public static class LockAdministrationExtensions
         do
         {
             var page = await administration.ListAsync(prefix, cursor, ILockAdministration.MaxPageSize, cancellationToken).ConfigureAwait(false);
-            foreach (var one in page.Locks)
-                yield return one;
+            foreach (var lockInfo in page.Locks)
+                yield return lockInfo;
             cursor = page.Next;
         }
         while (cursor is not null);

@@ -54,14 +54,14 @@ public sealed class LockDeadlockException : LockConflictException
     private static string Describe(LockName name, TimeSpan waited, IReadOnlyList<LockWait> cycle)
     {
         ThrowIfEmpty(cycle);
-        var beginning = string.Create(
+        var introduction = string.Create(
             CultureInfo.InvariantCulture, $"A deadlock prevented the release of lock '{name}'. The wait timed out after {waited.TotalSeconds:0.###} s.");
-        return Describe(beginning, cycle.Prepend(cycle[^1]).Zip(cycle));
+        return Describe(introduction, cycle.Prepend(cycle[^1]).Zip(cycle));
     }
 
-    private static string Describe(string beginning, IEnumerable<(LockWait Previous, LockWait Wait)> steps)
+    private static string Describe(string introduction, IEnumerable<(LockWait Previous, LockWait Wait)> steps)
     {
-        var text = new StringBuilder(beginning);
+        var text = new StringBuilder(introduction);
         foreach (var (previous, wait) in steps)
         {
             var caller = wait.Owner is { } owner ? $"Owner '{owner}'" : "A caller";

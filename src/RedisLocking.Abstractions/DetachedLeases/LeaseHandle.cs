@@ -19,7 +19,7 @@ public sealed class LeaseHandle : IEquatable<LeaseHandle>, IParsable<LeaseHandle
     /// <summary>The maximum length of a handle: 4,194,304 characters. This is enough for a thousand locks with long names.</summary>
     public const int MaxLength = 4 * 1024 * 1024;
 
-    private static readonly SearchValues<char> Allowed = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
+    private static readonly SearchValues<char> AllowedCharacters = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
 
     /// <summary>Initializes a new instance of the <see cref="LeaseHandle"/> class from a string, without checking whether the lease exists.</summary>
     /// <param name="value">A string that was returned by <see cref="Value"/>. It consists of letters, digits, <c>-</c> and <c>_</c>.</param>
@@ -27,7 +27,7 @@ public sealed class LeaseHandle : IEquatable<LeaseHandle>, IParsable<LeaseHandle
     public LeaseHandle(string value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        if (!IsOne(value))
+        if (!IsValid(value))
         {
             throw new ArgumentException(
                 $"A lease handle must consist of 1 to 4,194,304 letters, digits, '-' and '_'. This string of {value.Length} characters is not a valid handle.",
@@ -54,7 +54,7 @@ public sealed class LeaseHandle : IEquatable<LeaseHandle>, IParsable<LeaseHandle
     /// <summary>Tries to parse a string into a handle, and returns false if the string isn't valid. This method supports model binding.</summary>
     public static bool TryParse([NotNullWhen(true)] string? s, IFormatProvider? provider, [MaybeNullWhen(false)] out LeaseHandle result)
     {
-        result = s is not null && IsOne(s) ? new LeaseHandle(s) : null;
+        result = s is not null && IsValid(s) ? new LeaseHandle(s) : null;
         return result is not null;
     }
 
@@ -73,5 +73,5 @@ public sealed class LeaseHandle : IEquatable<LeaseHandle>, IParsable<LeaseHandle
     /// </summary>
     public override string ToString() => nameof(LeaseHandle);
 
-    private static bool IsOne(string value) => value.Length is > 0 and <= MaxLength && !value.AsSpan().ContainsAnyExcept(Allowed);
+    private static bool IsValid(string value) => value.Length is > 0 and <= MaxLength && !value.AsSpan().ContainsAnyExcept(AllowedCharacters);
 }

@@ -14,17 +14,17 @@ public sealed record JobScheduler(string Application)
     public const int MaxLength = 1024;
 
     /// <summary>Gets the name of the application.</summary>
-    public string Application { get; init => field = Checked(value, nameof(Application)); } = Checked(Application, nameof(Application));
+    public string Application { get; init => field = Validate(value, nameof(Application)); } = Validate(Application, nameof(Application));
 
     /// <summary>Gets the environment of the application, such as <c>Production</c>.</summary>
     /// <value>Default: null, which matches every environment.</value>
-    public string? Environment { get; init => field = value is null ? null : Checked(value, nameof(Environment)); }
+    public string? Environment { get; init => field = value is null ? null : Validate(value, nameof(Environment)); }
 
     /// <summary>Gets the cron expression and its time zone, such as <c>0 2 * * * (Europe/Berlin)</c>.</summary>
     /// <value>Default: null, which means that the caller determines the occurrences in some other way.</value>
-    public string? Schedule { get; init => field = value is null ? null : Checked(value, nameof(Schedule)); }
+    public string? Schedule { get; init => field = value is null ? null : Validate(value, nameof(Schedule)); }
 
-    private static string Checked(string text, string name)
+    private static string Validate(string text, string name)
     {
         var isValid = !string.IsNullOrWhiteSpace(text)
             && text.Length <= MaxLength

@@ -1,14 +1,14 @@
 namespace RedisLocking.Leases;
 
 /// <summary>Records that an async flow runs under a lease. Child flows share this object, so they can detect when the scope is disposed.</summary>
-internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current, HeldLease? around) : IDisposable
+internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current, HeldLease? parent) : IDisposable
 {
-    private volatile bool _hasEnded;
+    private volatile bool _isDisposed;
 
     /// <summary>Gets the lease, or null if the flow has no lease yet or this scope has been disposed.</summary>
     public ILockLease? Lease => Current.Lease;
 
-    public HeldLease? Around => around;
+    public HeldLease? Parent => parent;
 
     /// <summary>Gets the individual leases, or an empty sequence if there is no lease.</summary>
     public IEnumerable<ILockLease> Leases
@@ -22,7 +22,7 @@ internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLeas
         }
     }
 
-    private (ILockLease? Lease, IReadOnlyList<ILockLease> Parts) Current => _hasEnded ? (null, []) : current();
+    private (ILockLease? Lease, IReadOnlyList<ILockLease> Parts) Current => _isDisposed ? (null, []) : current();
 
     public ILockLease? Find(LockName name)
     {
@@ -42,7 +42,7 @@ internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLeas
 
     public void Dispose()
     {
-        _hasEnded = true;
+        _isDisposed = true;
         LockLeaseAccessor.Leave(this);
     }
 }

@@ -23,7 +23,7 @@ public sealed record LeaseOptions
     public TimeSpan? Ttl
     {
         get;
-        init => field = Within(value, MinTtl, MaxTtl, nameof(Ttl), "between 100 ms and 24 h");
+        init => field = ValidateRange(value, MinTtl, MaxTtl, nameof(Ttl), "between 100 ms and 24 h");
     }
 
     /// <summary>
@@ -35,7 +35,7 @@ public sealed record LeaseOptions
     public TimeSpan? MaxHold
     {
         get;
-        init => field = Within(value, MinTtl, TimeSpan.MaxValue, nameof(MaxHold), "at least 100 ms");
+        init => field = ValidateRange(value, MinTtl, TimeSpan.MaxValue, nameof(MaxHold), "at least 100 ms");
     }
 
     /// <summary>
@@ -52,7 +52,7 @@ public sealed record LeaseOptions
     public TimeSpan? MinHold
     {
         get;
-        init => field = Within(value, TimeSpan.Zero, MaxTtl, nameof(MinHold), "between 0 and 24 h");
+        init => field = ValidateRange(value, TimeSpan.Zero, MaxTtl, nameof(MinHold), "between 0 and 24 h");
     }
 
     /// <summary>
@@ -77,7 +77,7 @@ public sealed record LeaseOptions
     public string? Owner
     {
         get;
-        init => field = value is null ? null : OwnerLabel.Checked(value, nameof(Owner));
+        init => field = value is null ? null : OwnerLabel.Validate(value, nameof(Owner));
     }
 
     /// <summary>
@@ -92,6 +92,6 @@ public sealed record LeaseOptions
     /// </remarks>
     public bool? ReleaseInBackground { get; init; }
 
-    private static TimeSpan? Within(TimeSpan? value, TimeSpan min, TimeSpan max, string option, string allowed) =>
+    private static TimeSpan? ValidateRange(TimeSpan? value, TimeSpan min, TimeSpan max, string option, string allowed) =>
         value is null || (value >= min && value <= max) ? value : throw new ArgumentOutOfRangeException(option, value, $"{option} must be {allowed}.");
 }

@@ -11,16 +11,16 @@ namespace RedisLocking;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockLeaseAccessor : ILockLeaseAccessor
 {
-    private static readonly AsyncLocal<HeldLease?> Held = new();
+    private static readonly AsyncLocal<HeldLease?> CurrentScope = new();
 
     /// <inheritdoc/>
-    public ILockLease? Lease => Innermost()?.Lease;
+    public ILockLease? Lease => FindInnermost()?.Lease;
 
     /// <inheritdoc/>
     public ILockLease? Find(LockName name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        for (var held = Innermost(); held is not null; held = held.Around)
+        for (var held = FindInnermost(); held is not null; held = held.Parent)
         {
             if (held.Find(name) is { } lease)
                 return lease;
@@ -38,7 +38,7 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     {
         get
         {
-            for (var held = Innermost(); held is not null; held = held.Around)
+            for (var held = FindInnermost(); held is not null; held = held.Parent)
             {
                 foreach (var lease in held.Leases)
                     yield return lease;
@@ -66,21 +66,21 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     public IDisposable Follow(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current)
     {
         ArgumentNullException.ThrowIfNull(current);
-        return Held.Value = new HeldLease(current, Innermost());
+        return CurrentScope.Value = new HeldLease(current, FindInnermost());
     }
 
     // An async flow can outlive its scope, so skip the scopes that have no lease and use the enclosing one.
-    private static HeldLease? Innermost()
+    private static HeldLease? FindInnermost()
     {
-        var held = Held.Value;
+        var held = CurrentScope.Value;
         while (held is { Lease: null })
-            held = held.Around;
+            held = held.Parent;
         return held;
     }
 
-    internal static void Leave(HeldLease ended)
+    internal static void Leave(HeldLease scope)
     {
-        if (Held.Value == ended)
-            Held.Value = ended.Around;
+        if (CurrentScope.Value == scope)
+            CurrentScope.Value = scope.Parent;
     }
 }

@@ -10,7 +10,7 @@ internal static class OwnerLabel
     /// <exception cref="ArgumentException">
     /// The label is empty or too long, or contains an invalid character. The message does not include the label.
     /// </exception>
-    public static string Checked(string owner, string option)
+    public static string Validate(string owner, string option)
     {
         if (owner.Length is 0 or > MaxLength)
             throw new ArgumentException($"{option} must be 1 to {MaxLength} characters; it has {owner.Length}.", option);

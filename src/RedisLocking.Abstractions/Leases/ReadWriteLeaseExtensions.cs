@@ -10,7 +10,7 @@ public static class ReadWriteLeaseExtensions
     /// <exception cref="InvalidOperationException">The lease isn't a read lease.</exception>
     /// <inheritdoc cref="IReadWriteLease.TryUpgradeAsync"/>
     public static ValueTask<ILockLease?> TryUpgradeAsync(this ILockLease lease, TimeSpan wait, CancellationToken cancellationToken = default) =>
-        Of(lease, "upgraded").TryUpgradeAsync(wait, cancellationToken);
+        AsReadWriteLease(lease, "upgraded").TryUpgradeAsync(wait, cancellationToken);
 
     /// <summary>Upgrades a read lease to a write lease like <see cref="TryUpgradeAsync"/>, but throws instead of returning null.</summary>
     /// <exception cref="LockConflictException">
@@ -27,21 +27,21 @@ public static class ReadWriteLeaseExtensions
     /// <exception cref="InvalidOperationException">The lease isn't a write lease.</exception>
     /// <inheritdoc cref="IReadWriteLease.DowngradeAsync"/>
     public static ValueTask<ILockLease> DowngradeAsync(this ILockLease lease, CancellationToken cancellationToken = default) =>
-        Of(lease, "downgraded").DowngradeAsync(cancellationToken);
+        AsReadWriteLease(lease, "downgraded").DowngradeAsync(cancellationToken);
 
-    private static IReadWriteLease Of(ILockLease lease, string what)
+    private static IReadWriteLease AsReadWriteLease(ILockLease lease, string operation)
     {
         ArgumentNullException.ThrowIfNull(lease);
         if (lease is not IReadWriteLease && lease.Parts is [_])
         {
             throw new InvalidOperationException(
-                $"The lease on lock '{lease.Name}' is shared with an outer call, so it cannot be {what} here. "
+                $"The lease on lock '{lease.Name}' is shared with an outer call, so it cannot be {operation} here. "
                 + "Acquire the lock in the required mode in the outer call.");
         }
 
         return lease as IReadWriteLease
             ?? throw new InvalidOperationException(
-                $"The lease on lock '{lease.Name}' cannot be {what}, "
+                $"The lease on lock '{lease.Name}' cannot be {operation}, "
                 + $"because it was not acquired with {nameof(ILockProvider.ReadLock)} or {nameof(ILockProvider.WriteLock)}.");
     }
 }

@@ -3,7 +3,7 @@ namespace RedisLocking;
 /// <summary>Provides extension methods that try to acquire a lock without waiting, and that run code under a lock.</summary>
 public static class DistributedLockExtensions
 {
-    private static readonly LockLeaseAccessor Flow = new();
+    private static readonly LockLeaseAccessor LeaseAccessor = new();
 
     /// <summary>
     /// Acquires the lock if it's available, without waiting. Returns the lease, which you must dispose, or null if another caller holds the
@@ -75,7 +75,7 @@ public static class DistributedLockExtensions
         ArgumentNullException.ThrowIfNull(body);
 
         var lease = await distributedLock.AcquireAsync(wait, cancellationToken).ConfigureAwait(false);
-        return await RunUnderAsync(lease, body, cancellationToken).ConfigureAwait(false);
+        return await RunUnderLeaseAsync(lease, body, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -100,7 +100,7 @@ public static class DistributedLockExtensions
         var work = WithoutResult(body);
 
         var lease = await distributedLock.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
-        return lease is not null && await RunUnderAsync(lease, work, cancellationToken).ConfigureAwait(false);
+        return lease is not null && await RunUnderLeaseAsync(lease, work, cancellationToken).ConfigureAwait(false);
     }
 
     private static Func<ILockLease, CancellationToken, Task<bool>> WithoutResult(Func<ILockLease, CancellationToken, Task> body)
@@ -113,26 +113,26 @@ public static class DistributedLockExtensions
         };
     }
 
-    private static async Task<TResult> RunUnderAsync<TResult>(
+    private static async Task<TResult> RunUnderLeaseAsync<TResult>(
         ILockLease lease, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken)
     {
         try
         {
-            var lost = LostOf(lease);
+            var lost = GetLostToken(lease);
             using var linked = cancellationToken.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken) : null;
             TResult result;
             try
             {
-                using (Flow.Enter(lease, lease.Parts))
+                using (LeaseAccessor.Enter(lease, lease.Parts))
                     result = await body(lease, linked?.Token ?? lost).ConfigureAwait(false);
             }
-            catch (OperationCanceledException stopped) when (LostOf(lease).IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException cancellation) when (GetLostToken(lease).IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
                 throw new LockLostException(
-                    lease.Name, $"The lease on lock '{lease.Name}' was lost while the work was running, so the work was canceled.", stopped);
+                    lease.Name, $"The lease on lock '{lease.Name}' was lost while the work was running, so the work was canceled.", cancellation);
             }
 
-            await EnsureReleaseFindsItHeldAsync(LatestUnlessLost(lease)).ConfigureAwait(false);
+            await ReleaseOrThrowIfLostAsync(GetLatestOrThrowIfLost(lease)).ConfigureAwait(false);
             return result;
         }
         finally
@@ -143,10 +143,10 @@ public static class DistributedLockExtensions
         }
     }
 
-    private static CancellationToken LostOf(ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.LostWithReplacements : lease.Lost;
+    private static CancellationToken GetLostToken(ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.LostWithReplacements : lease.Lost;
 
     /// <exception cref="LockLostException">The lease or its replacement was lost.</exception>
-    private static ILockLease LatestUnlessLost(ILockLease lease)
+    private static ILockLease GetLatestOrThrowIfLost(ILockLease lease)
     {
         if (lease is not IReplaceableLease { IsReplaced: true } replaced)
         {
@@ -159,7 +159,7 @@ public static class DistributedLockExtensions
             : replaced.Latest;
     }
 
-    private static async Task EnsureReleaseFindsItHeldAsync(ILockLease lease)
+    private static async Task ReleaseOrThrowIfLostAsync(ILockLease lease)
     {
         if (lease is IBackgroundReleasable { ReleasesInBackground: true })
             return;

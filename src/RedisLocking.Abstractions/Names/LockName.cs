@@ -82,10 +82,10 @@ public sealed class LockName : IEquatable<LockName>
         {
             return StrictUtf8.GetByteCount(value);
         }
-        catch (EncoderFallbackException half)
+        catch (EncoderFallbackException exception)
         {
             throw new ArgumentException(
-                $"A lock name must be valid Unicode; it has an unpaired surrogate at index {half.Index}.", nameof(value), half);
+                $"A lock name must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.", nameof(value), exception);
         }
     }
 }

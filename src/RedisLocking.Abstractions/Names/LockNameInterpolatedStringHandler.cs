@@ -39,7 +39,7 @@ public readonly ref struct LockNameInterpolatedStringHandler
         {
             throw new ArgumentException(
                 "Two values in a lock name have no separator between them, so different values could produce the same name. "
-                + $"Separate them with one of {NameValue.SeparatorsForPeople}.",
+                + $"Separate them with one of {NameValue.SeparatorDisplayList}.",
                 nameof(value));
         }
 

@@ -11,7 +11,7 @@ namespace RedisLocking.Names;
 /// </summary>
 internal static class NameValue
 {
-    public const string SeparatorsForPeople = ": / | , ; = & # ?";
+    public const string SeparatorDisplayList = ": / | , ; = & # ?";
 
     private static readonly SearchValues<char> Separators = SearchValues.Create(":/|,;=&#?");
     private static readonly SearchValues<char> Escaped = SearchValues.Create(":/|,;=&#?%{}");

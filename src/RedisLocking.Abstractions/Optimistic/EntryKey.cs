@@ -10,21 +10,21 @@ internal static class EntryKey
 
     /// <summary>Returns the key if it is valid.</summary>
     /// <exception cref="ArgumentException">The key is empty or too long, or contains an unpaired surrogate.</exception>
-    public static string Checked(string key, string what = "key", string parameter = "key")
+    public static string Validate(string key, string description = "key", string paramName = "key")
     {
-        ArgumentNullException.ThrowIfNull(key, parameter);
+        ArgumentNullException.ThrowIfNull(key, paramName);
         if (key.Length == 0)
-            throw new ArgumentException($"A {what} must not be empty. It must be 1 to 1,024 bytes of UTF-8.", parameter);
+            throw new ArgumentException($"A {description} must not be empty. It must be 1 to 1,024 bytes of UTF-8.", paramName);
         try
         {
             var bytes = StrictUtf8.GetByteCount(key);
             return bytes <= StoreLimits.MaxKeyBytes
                 ? key
-                : throw new ArgumentException($"A {what} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.", parameter);
+                : throw new ArgumentException($"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.", paramName);
         }
-        catch (EncoderFallbackException half)
+        catch (EncoderFallbackException exception)
         {
-            throw new ArgumentException($"A {what} must be valid Unicode; it has an unpaired surrogate at index {half.Index}.", parameter, half);
+            throw new ArgumentException($"A {description} must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.", paramName, exception);
         }
     }
 }

@@ -72,7 +72,7 @@ internal sealed class TemplateParser
 
         EndLiteral();
         if (_placeholders.Count > 0 && !NameValue.HasSeparator(_literals[^1]))
-            return $"has no separator before the placeholder at index {open}, so different values could make one name; put one of {NameValue.SeparatorsForPeople} between {_placeholders[^1]} and it.";
+            return $"has no separator before the placeholder at index {open}, so different values could make one name; put one of {NameValue.SeparatorDisplayList} between {_placeholders[^1]} and it.";
 
         _position = close + 1;
         return AddPlaceholder(open, _text[open..(close + 1)]);

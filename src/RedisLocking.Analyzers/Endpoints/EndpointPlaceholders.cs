@@ -32,7 +32,7 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
 
     private static PlaceholderMistake DescribeUnknownSource(LockPlaceholder placeholder, string source)
     {
-        var closestSource = Spelling.Closest(source, PlaceholderSources.Names);
+        var closestSource = Spelling.FindClosest(source, PlaceholderSources.Names);
         var replacement = closestSource is null ? null : PlaceholderMistake.Rewrite(placeholder, closestSource, placeholder.Path);
         return new PlaceholderMistake(
             $"has the unknown source '{source}'; the sources are {PlaceholderSources.FormatNames()}; without a source, the route is searched, then the query",
@@ -45,7 +45,7 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
             return null;
         return new PlaceholderMistake(
             $"has no value: the route '{known.Text}' {OwnedNames.List("parameter", known.Parameters)}",
-            Spelling.Closest(placeholder.Path, known.Parameters) is { } closest ? PlaceholderMistake.Rewrite(placeholder, "route", closest) : null);
+            Spelling.FindClosest(placeholder.Path, known.Parameters) is { } closest ? PlaceholderMistake.Rewrite(placeholder, "route", closest) : null);
     }
 
     private PlaceholderMistake? FindInRouteOrQuery(LockPlaceholder placeholder)
@@ -54,7 +54,7 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
             return null;
 
         var inBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
-        var replacement = Spelling.Closest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]) is { } closest
+        var replacement = Spelling.FindClosest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]) is { } closest
             ? PlaceholderMistake.Rewrite(placeholder, null, closest)
             : PlaceholderMistake.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
         return new PlaceholderMistake(
@@ -72,7 +72,7 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
             return null;
 
         var bodies = string.Join(", and ", inputs.Bodies.Select(body => $"{body.Name} {OwnedNames.List("property", BodyShape.Names(body) ?? [])}"));
-        var closest = path.Length == 1 && inputs.Bodies.Count == 1 ? Spelling.Closest(path[0], BodyShape.Names(inputs.Bodies.First()) ?? []) : null;
+        var closest = path.Length == 1 && inputs.Bodies.Count == 1 ? Spelling.FindClosest(path[0], BodyShape.Names(inputs.Bodies.First()) ?? []) : null;
         return new PlaceholderMistake(
             $"is not a value that the handler reads from the body: {bodies}",
             closest is null ? null : PlaceholderMistake.Rewrite(placeholder, "body", closest));

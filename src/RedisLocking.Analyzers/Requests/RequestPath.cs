@@ -58,7 +58,7 @@ internal static class RequestPath
     private static PlaceholderMistake NoSuchProperty(LockPlaceholder placeholder, ITypeSymbol owner, string[] steps, int index, List<IPropertySymbol> properties)
     {
         var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
-        var closest = Spelling.Closest(steps[index], names);
+        var closest = Spelling.FindClosest(steps[index], names);
         var replacement = closest is null ? null
             : PlaceholderMistake.Rewrite(placeholder, null, string.Join(".", steps.Take(index).Append(closest).Concat(steps.Skip(index + 1))));
         return new PlaceholderMistake($"asks for '{steps[index]}'; {owner.Name} {OwnedNames.List("property", names)}", replacement);

@@ -22,7 +22,7 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);
             var took = time.GetElapsedTime(began);
             var (status, description) = isReleased ? Judge(took) : (context.Registration.FailureStatus, "A lock was lost as soon as it was taken.");
-            if (await ProviderFeatures.Of(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
+            if (await ProviderFeatures.From(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
                 description += $" Warning: {warning}";
             return new HealthCheckResult(status, description, data: Data(acquire, release: took - acquire));
         }

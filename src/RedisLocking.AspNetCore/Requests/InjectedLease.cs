@@ -62,7 +62,7 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
 
     private sealed class ReadWrite(Func<ILockLease?> current) : InjectedLease(current), IReadWriteLease
     {
-        public LockMode Mode => ((IReadWriteLease)Current.Singles()[0]).Mode;
+        public LockMode Mode => ((IReadWriteLease)Current.Flatten()[0]).Mode;
 
         public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
             Current.TryUpgradeAsync(wait, cancellationToken);

@@ -6,7 +6,7 @@ namespace RedisLocking.Cli.Backends;
 /// <summary>Creates the exception for a lock that another caller holds.</summary>
 internal static class Conflicts
 {
-    public static FailedException Of(LockRequest request) => new(
+    public static CommandException CreateException(LockRequest request) => new(
         ExitCodes.Conflict,
         "conflict",
         request.Wait == TimeSpan.Zero

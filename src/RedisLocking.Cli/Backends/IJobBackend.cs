@@ -9,11 +9,11 @@ internal interface IJobBackend
     Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="IJobRecords.BeginAsync"/>
-    Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler);
+    Task<JobStart> BeginAsync(AcquiredLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler);
 
     /// <inheritdoc cref="IJobRecords.CompleteAsync"/>
-    Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence);
+    Task<bool> CompleteAsync(AcquiredLease lease, DateTimeOffset occurrence);
 
     /// <inheritdoc cref="IJobRecords.CancelAsync"/>
-    Task CancelAsync(GrantedLease lease, int attempt);
+    Task CancelAsync(AcquiredLease lease, int attempt);
 }

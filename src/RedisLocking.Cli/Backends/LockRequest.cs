@@ -15,10 +15,10 @@ internal sealed record LockRequest(
     public TimeSpan MinHold { get; init; }
 
     /// <summary>Gets a value indicating whether a long outage of the lock service fails the wait, even if time remains.</summary>
-    public bool EndsAtLongOutage { get; init; }
+    public bool FailsOnLongOutage { get; init; }
 
     /// <summary>Gets a description of the lease, for messages.</summary>
-    public string Held => Kind == RequestKind.Leader ? $"the leadership of election '{Name}'" : $"the lease of lock '{Name}'";
+    public string LeaseDescription => Kind == RequestKind.Leader ? $"the leadership of election '{Name}'" : $"the lease of lock '{Name}'";
 }
 
 /// <summary>Specifies the mode in which a lock is acquired.</summary>

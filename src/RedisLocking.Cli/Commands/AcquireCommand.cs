@@ -25,11 +25,11 @@ internal sealed class AcquireCommand
         using var interruption = new Interruption();
         try
         {
-            await ShortTtl.RefuseAsync(backend, request, clock).ConfigureAwait(false);
-            var grant = await backend.AcquireAsync(request, interruption.Token).ConfigureAwait(false) ?? throw Conflicts.Of(request);
-            var result = new LeaseGranted(grant.Handle, grant.Name.Value, grant.Token, grant.Ttl.TotalSeconds);
-            report.Result(result, CommandJson.Default.LeaseGranted, () => grant.Handle);
-            return ExitCodes.Done;
+            await TtlValidator.ValidateAsync(backend, request, clock).ConfigureAwait(false);
+            var lease = await backend.AcquireAsync(request, interruption.Token).ConfigureAwait(false) ?? throw Conflicts.CreateException(request);
+            var result = new LeaseGranted(lease.Handle, lease.Name.Value, lease.Token, lease.Ttl.TotalSeconds);
+            report.WriteResult(result, CommandJson.Default.LeaseGranted, () => lease.Handle);
+            return ExitCodes.Success;
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
         {

@@ -18,42 +18,42 @@ internal sealed class BreakCommand
         return command.WithExamples("redislock break nightly-report", "redislock break nightly-report --yes --json");
     }
 
-    private static async Task<int> BreakAsync(LockName name, bool sure, ILockBackend backend, Report report)
+    private static async Task<int> BreakAsync(LockName name, bool skipPrompt, ILockBackend backend, Report report)
     {
-        var canPrompt = report.IsForPerson && !Console.IsInputRedirected;
-        if (!sure && !canPrompt)
+        var canPrompt = report.IsInteractive && !Console.IsInputRedirected;
+        if (!skipPrompt && !canPrompt)
         {
-            throw FailedException.Usage(
+            throw CommandException.Usage(
                 $"break force-releases lock '{name}', although its holder might still be working. Without a terminal, confirm with --yes.");
         }
 
-        if (await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false) is not { Holders: [var first, ..] } seen)
-            throw NothingHeld(name);
-        if (!sure && !IsSure(name, seen, report))
-            return ExitCodes.Done;
+        if (await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false) is not { Holders: [var first, ..] } current)
+            throw CreateNotHeldException(name);
+        if (!skipPrompt && !Confirm(name, current, report))
+            return ExitCodes.Success;
 
         // The user confirmed the release for the holders that were shown. With --yes, it applies to any holder.
-        var broken = await backend.BreakAsync(name, first.LeaseId, CancellationToken.None).ConfigureAwait(false);
-        if (broken is null && !sure)
-            throw HolderEnded(name);
-        broken ??= await backend.BreakAsync(name, leaseId: null, CancellationToken.None).ConfigureAwait(false) ?? throw NothingHeld(name);
-        report.Result(
-            broken,
-            CommandJson.Default.LockBroken,
-            () => $"{name}: force-released from {Holders(broken.Holders)}; a resource that has seen the token {broken.Token} rejects their later writes");
-        return ExitCodes.Done;
+        var result = await backend.BreakAsync(name, first.LeaseId, CancellationToken.None).ConfigureAwait(false);
+        if (result is null && !skipPrompt)
+            throw CreateHolderChangedException(name);
+        result ??= await backend.BreakAsync(name, leaseId: null, CancellationToken.None).ConfigureAwait(false) ?? throw CreateNotHeldException(name);
+        report.WriteResult(
+            result,
+            CommandJson.Default.BreakResult,
+            () => $"{name}: force-released from {FormatHolders(result.Holders)}; a resource that has seen the token {result.Token} rejects their later writes");
+        return ExitCodes.Success;
     }
 
-    private static bool IsSure(LockName name, LockSeen seen, Report report)
+    private static bool Confirm(LockName name, LockView current, Report report)
     {
-        report.Output.Write($"{name} is held by {Holders(seen.Holders)}. Force-release it? [y/N] ");
+        report.Output.Write($"{name} is held by {FormatHolders(current.Holders)}. Force-release it? [y/N] ");
         return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
     }
 
-    private static FailedException HolderEnded(LockName name) =>
-        new(ExitCodes.NothingHeld, "not-held", $"the lease that was shown no longer holds lock '{name}'. Nothing was released.");
+    private static CommandException CreateHolderChangedException(LockName name) =>
+        new(ExitCodes.NotHeld, "not-held", $"the lease that was shown no longer holds lock '{name}'. Nothing was released.");
 
-    private static FailedException NothingHeld(LockName name) => new(ExitCodes.NothingHeld, "not-held", $"lock '{name}' is not held.");
+    private static CommandException CreateNotHeldException(LockName name) => new(ExitCodes.NotHeld, "not-held", $"lock '{name}' is not held.");
 
-    private static string Holders(IReadOnlyList<HolderSeen> holders) => string.Join(", ", holders.Select(LockRow.Who));
+    private static string FormatHolders(IReadOnlyList<HolderView> holders) => string.Join(", ", holders.Select(LockRow.FormatHolder));
 }

@@ -19,27 +19,27 @@ internal sealed class CommandHost(TimeProvider clock)
 
     public IEnumerable<Option> Options => [.. Connection.Options, _json];
 
-    public Report ReportFor(ParseResult parsed) => new(parsed.GetValue(_json), Console.Out, Console.Error);
+    public Report CreateReport(ParseResult parsed) => new(parsed.GetValue(_json), Console.Out, Console.Error);
 
     /// <summary>Sets the action of a command. The action receives the backend that the options specify.</summary>
-    public void SetAction(Command command, Func<ParseResult, ILockBackend, Report, Task<int>> act) => SetAction(command, async (parsed, report) =>
+    public void SetAction(Command command, Func<ParseResult, ILockBackend, Report, Task<int>> action) => SetAction(command, async (parsed, report) =>
     {
         var backend = Connection.Open(parsed, report, clock);
         await using (backend.ConfigureAwait(false))
-            return await act(parsed, backend, report).ConfigureAwait(false);
+            return await action(parsed, backend, report).ConfigureAwait(false);
     });
 
     /// <summary>Sets the action of a command that manages its connection itself.</summary>
-    public void SetAction(Command command, Func<ParseResult, Report, Task<int>> act) => command.SetAction(async (parsed, _) =>
+    public void SetAction(Command command, Func<ParseResult, Report, Task<int>> action) => command.SetAction(async (parsed, _) =>
     {
-        var report = ReportFor(parsed);
+        var report = CreateReport(parsed);
         try
         {
-            return await act(parsed, report).ConfigureAwait(false);
+            return await action(parsed, report).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            return report.Fail(Failure.Of(failure));
+            return report.Fail(Failure.From(failure));
         }
     });
 }

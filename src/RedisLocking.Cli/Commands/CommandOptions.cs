@@ -30,30 +30,30 @@ internal sealed class CommandOptions(string example)
     public Argument Argument => _command;
 
     /// <summary>Returns the command and its arguments as they were typed, or an empty array if the command is missing.</summary>
-    public string[] Words(ParseResult parsed) => parsed.GetValue(_command) ?? [];
+    public string[] GetCommandLine(ParseResult parsed) => parsed.GetValue(_command) ?? [];
 
     /// <summary>Reads the command, its lock and the timing of its lease.</summary>
-    /// <exception cref="FailedException">The command is missing or cannot be found, or a value is out of range.</exception>
+    /// <exception cref="CommandException">The command is missing or cannot be found, or a value is out of range.</exception>
     [UnsupportedOSPlatform("windows")]
     public RunRequest Read(ParseResult parsed, Func<ParseResult, LockRequest> readLock)
     {
-        var words = Words(parsed) is { Length: > 0 } given
+        var commandLine = GetCommandLine(parsed) is { Length: > 0 } given
             ? given
-            : throw FailedException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
+            : throw CommandException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
         var request = readLock(parsed);
         var grace = HoldOptions.Duration(parsed, _grace, LeaseTimes.DefaultGrace(request.Ttl));
-        if (grace > LeaseTimes.LongestGrace(request.Ttl))
+        if (grace > LeaseTimes.MaxGrace(request.Ttl))
         {
-            throw FailedException.Usage(
-                $"--grace must be at most half of the TTL, {DurationText.Format(LeaseTimes.LongestGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}, "
+            throw CommandException.Usage(
+                $"--grace must be at most half of the TTL, {DurationText.Format(LeaseTimes.MaxGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}, "
                 + $"but is '{parsed.GetValue(_grace)}'. "
                 + "The command must exit before another caller can acquire the lock.");
         }
 
-        return new RunRequest(request, new LeaseTimes(request.Ttl, grace), CommandLine.Find(words));
+        return new RunRequest(request, new LeaseTimes(request.Ttl, grace), CommandLine.Find(commandLine));
     }
 
     /// <summary>Creates the exception for Windows, where commands can't run under a lease.</summary>
-    public static FailedException WindowsHasNot(string command) =>
-        FailedException.Usage($"{command} needs signals and process groups, which Windows does not have. Use acquire, renew and release.");
+    public static CommandException NotSupportedOnWindows(string command) =>
+        CommandException.Usage($"{command} needs signals and process groups, which Windows does not have. Use acquire, renew and release.");
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Commands;
 internal static class CompletionsCommand
 {
     // zsh can run bash completions after this preamble.
-    private const string ForZsh = "autoload -U +X compinit && compinit -u\nautoload -U +X bashcompinit && bashcompinit\n";
+    private const string ZshPreamble = "autoload -U +X compinit && compinit -u\nautoload -U +X bashcompinit && bashcompinit\n";
 
     public static Command Create(CommandHost host)
     {
@@ -17,17 +17,17 @@ internal static class CompletionsCommand
         var command = new Command("completions", "Prints a shell completion script for redislock") { shell };
         command.SetAction(parsed =>
         {
-            var script = BashScript.Of((RootCommand)parsed.RootCommandResult.Command);
+            var script = BashScript.Generate((RootCommand)parsed.RootCommandResult.Command);
             switch (parsed.GetRequiredValue(shell))
             {
                 case "bash":
                     Console.Out.Write(script);
-                    return ExitCodes.Done;
+                    return ExitCodes.Success;
                 case "zsh":
-                    Console.Out.Write(ForZsh + script);
-                    return ExitCodes.Done;
+                    Console.Out.Write(ZshPreamble + script);
+                    return ExitCodes.Success;
                 case var other:
-                    return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"completions supports bash and zsh, but not '{other}'.")));
+                    return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage($"completions supports bash and zsh, but not '{other}'.")));
             }
         });
         return command.WithExamples("source <(redislock completions bash)    # in ~/.bashrc", "source <(redislock completions zsh)     # in ~/.zshrc");

@@ -62,21 +62,21 @@ internal sealed class Connection
     public IEnumerable<Option> Options => [_redis, _passwordFile, _server, _apiKey, _prefix, _timeout];
 
     /// <summary>The store that the options name. It does not connect yet.</summary>
-    /// <exception cref="FailedException">Both stores are named, or a value is invalid.</exception>
+    /// <exception cref="CommandException">Both stores are named, or a value is invalid.</exception>
     /// <exception cref="ArgumentException">A value is out of range.</exception>
     public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock)
     {
         if (Choose(parsed).Server is { } server)
-            return new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), report.Note, Timeout(parsed), clock);
+            return new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), report.WriteNote, Timeout(parsed), clock);
 
         var options = RedisOptions(parsed);
         foreach (var warning in GetWarnings(parsed, options))
-            report.Note(warning);
+            report.WriteNote(warning);
         return new RedisBackend(options, clock);
     }
 
     /// <summary>The options for the Redis that the command line names.</summary>
-    /// <exception cref="FailedException">A lock service is named, or a value is invalid.</exception>
+    /// <exception cref="CommandException">A lock service is named, or a value is invalid.</exception>
     public RedisLockOptions RedisOptions(ParseResult parsed) => Choose(parsed) is (var redis, null)
         ? new RedisLockOptions
         {
@@ -85,7 +85,7 @@ internal sealed class Connection
             KeyPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
             OperationDeadline = Timeout(parsed),
         }
-        : throw FailedException.Usage($"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Name the Redis of the service with --redis.");
+        : throw CommandException.Usage($"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Name the Redis of the service with --redis.");
 
     /// <summary>The store that the command line names. If it names none, the environment decides.</summary>
     private (string? Redis, string? Server) Choose(ParseResult parsed)
@@ -94,11 +94,11 @@ internal sealed class Connection
         var chosen = typed is (null, null) ? (Variable("REDISLOCK_REDIS"), Variable("REDISLOCK_SERVER")) : typed;
         return chosen switch
         {
-            (not null, not null) when typed is (null, null) => throw FailedException.Usage("REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service."),
-            (not null, not null) => throw FailedException.Usage("--redis and --server cannot be used together. Name a Redis server, or a lock service."),
-            (_, not null) when parsed.GetValue(_prefix) is not null => throw FailedException.Usage("--prefix is for a Redis server. A lock service has its own prefix."),
-            (_, not null) when parsed.GetValue(_passwordFile) is not null => throw FailedException.Usage("--password-file is for a Redis server. A lock service takes --api-key."),
-            (not null, _) when parsed.GetValue(_apiKey) is not null => throw FailedException.Usage("--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…"),
+            (not null, not null) when typed is (null, null) => throw CommandException.Usage("REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service."),
+            (not null, not null) => throw CommandException.Usage("--redis and --server cannot be used together. Name a Redis server, or a lock service."),
+            (_, not null) when parsed.GetValue(_prefix) is not null => throw CommandException.Usage("--prefix is for a Redis server. A lock service has its own prefix."),
+            (_, not null) when parsed.GetValue(_passwordFile) is not null => throw CommandException.Usage("--password-file is for a Redis server. A lock service takes --api-key."),
+            (not null, _) when parsed.GetValue(_apiKey) is not null => throw CommandException.Usage("--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…"),
             _ => chosen,
         };
     }
@@ -123,9 +123,9 @@ internal sealed class Connection
     private static string ValidateConnectionString(string connectionString)
     {
         if (RedisLockOptionsRules.WhyUnusable(connectionString) is { } reason)
-            throw FailedException.Usage($"{RedisSetting} cannot be used: {reason}");
+            throw CommandException.Usage($"{RedisSetting} cannot be used: {reason}");
         if (ConnectionString.Read(connectionString).EndPoints.Count == 0)
-            throw FailedException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
+            throw CommandException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
         return connectionString;
     }
 
@@ -133,8 +133,8 @@ internal sealed class Connection
     private string? PasswordPath(ParseResult parsed) => Value(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE") switch
     {
         null => null,
-        var path when string.IsNullOrWhiteSpace(path) => throw FailedException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty."),
-        var path when PasswordFile.WhyUnusable(path) is { } why => throw FailedException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {why}"),
+        var path when string.IsNullOrWhiteSpace(path) => throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty."),
+        var path when PasswordFile.WhyUnusable(path) is { } why => throw CommandException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {why}"),
         var path => path,
     };
 
@@ -145,13 +145,13 @@ internal sealed class Connection
 
         var timeout = DurationSetting.Parse(text);
         var isValid = timeout.IsExplicit && timeout.Value >= TimeSpan.FromMilliseconds(10) && timeout.Value <= TimeSpan.FromMinutes(1);
-        return isValid ? timeout.Value : throw FailedException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.Display(text)} is not.");
+        return isValid ? timeout.Value : throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.Display(text)} is not.");
     }
 
     private static Uri Address(string server) =>
         Uri.TryCreate(server, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
             ? address
-            : throw FailedException.Usage(
+            : throw CommandException.Usage(
                 $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.Display(server)} is not.");
 
     private static string? Value(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? Variable(variable);

@@ -44,20 +44,20 @@ internal sealed class CronOptions
     public IEnumerable<Option> Options => [_cron, _zone, _attempts, _application];
 
     /// <summary>Validates that the lock can be used for a scheduled job.</summary>
-    /// <exception cref="FailedException">The lock is not a plain mutex.</exception>
-    public static void RefuseUnfit(LockRequest request)
+    /// <exception cref="CommandException">The lock is not a plain mutex.</exception>
+    public static void ValidateLock(LockRequest request)
     {
         if (request.Kind != RequestKind.Exclusive)
-            throw FailedException.Usage("--cron cannot be used with --mode or --permits, because one host runs a job.");
+            throw CommandException.Usage("--cron cannot be used with --mode or --permits, because one host runs a job.");
         if (request.MinHold > TimeSpan.Zero)
         {
-            throw FailedException.Usage(
+            throw CommandException.Usage(
                 "--cron cannot be used with --min-hold. Late hosts already skip the occurrence, and --min-hold would delay a host that takes over.");
         }
     }
 
     /// <summary>Reads the job options. Returns null if <c>--cron</c> isn't specified.</summary>
-    /// <exception cref="FailedException">A value is invalid, or no occurrence is due.</exception>
+    /// <exception cref="CommandException">A value is invalid, or no occurrence is due.</exception>
     public JobRequest? Read(ParseResult parsed, IReadOnlyList<string> command, DateTimeOffset now)
     {
         var zone = parsed.GetValue(_zone);
@@ -67,26 +67,26 @@ internal sealed class CronOptions
         {
             return (zone, attempts, application) is (null, null, null)
                 ? null
-                : throw FailedException.Usage("--application, --time-zone and --attempts require --cron.");
+                : throw CommandException.Usage("--application, --time-zone and --attempts require --cron.");
         }
 
         if (attempts < 1)
-            throw FailedException.Usage(string.Create(CultureInfo.InvariantCulture, $"--attempts must be 1 or more, but is {attempts}."));
+            throw CommandException.Usage(string.Create(CultureInfo.InvariantCulture, $"--attempts must be 1 or more, but is {attempts}."));
 
         var crontab = new Crontab(cron, zone ?? DefaultZone);
-        var scheduler = ReadScheduler(application ?? NameOf(command)) with { Schedule = crontab.Text };
-        return new JobRequest(crontab.Near(now), attempts ?? JobOptions.DefaultMaxAttempts, scheduler);
+        var scheduler = ReadScheduler(application ?? GetDefaultApplication(command)) with { Schedule = crontab.Text };
+        return new JobRequest(crontab.GetOccurrence(now), attempts ?? JobOptions.DefaultMaxAttempts, scheduler);
     }
 
     // The arguments can contain a secret, so only a short hash is stored. The directory is included, because "./cleanup.sh" depends on it.
-    private static string NameOf(IReadOnlyList<string> command)
+    private static string GetDefaultApplication(IReadOnlyList<string> command)
     {
-        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', command.Append(FindFolder()))));
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', command.Append(GetWorkingDirectory()))));
         var programName = Path.GetFileName(command is [var program, ..] ? program : "");
-        return $"{JobSchedulers.Label(programName)} #{Convert.ToHexStringLower(digest, 0, 3)}";
+        return $"{JobSchedulers.Sanitize(programName)} #{Convert.ToHexStringLower(digest, 0, 3)}";
     }
 
-    private static string FindFolder()
+    private static string GetWorkingDirectory()
     {
         try
         {
@@ -106,7 +106,7 @@ internal sealed class CronOptions
         }
         catch (ArgumentException)
         {
-            throw FailedException.Usage(
+            throw CommandException.Usage(
                 $"--application must have 1 to {JobScheduler.MaxLength} characters, must not be blank, and must not contain control characters.");
         }
     }

@@ -19,7 +19,7 @@ internal sealed class DoctorCommand
 
     private readonly Option<bool> _strict = new("--strict")
     {
-        Description = $"Also exit with {ExitCodes.Unfit} if the status of a check is warning or unknown",
+        Description = $"Also exit with {ExitCodes.CheckFailed} if the status of a check is warning or unknown",
     };
 
     public Command Create(CommandHost host)
@@ -32,14 +32,14 @@ internal sealed class DoctorCommand
             using var interruption = new Interruption();
             try
             {
-                var diagnosis = report.IsForPerson
+                var diagnosis = report.IsInteractive
                     ? await AnsiConsole.Status().StartAsync("examining…", _ => examination.RunAsync(interruption.Token))
                     : await examination.RunAsync(interruption.Token);
                 Show(diagnosis, report);
                 if (interruption.Token.IsCancellationRequested)
                     return interruption.ExitCode;
                 var failureThreshold = parsed.GetValue(_strict) ? Status.Unknown : Status.Failed;
-                return diagnosis.Status >= failureThreshold ? ExitCodes.Unfit : ExitCodes.Done;
+                return diagnosis.Status >= failureThreshold ? ExitCodes.CheckFailed : ExitCodes.Success;
             }
             catch (Exception) when (interruption.Token.IsCancellationRequested)
             {
@@ -47,7 +47,7 @@ internal sealed class DoctorCommand
             }
             catch (Exception error)
             {
-                return report.Fail(WithCleanup(Failure.Of(error), examination));
+                return report.Fail(WithCleanup(Failure.From(error), examination));
             }
         });
         return command.WithExamples("redislock doctor", "redislock doctor --prefix shop --strict --json");
@@ -55,12 +55,12 @@ internal sealed class DoctorCommand
 
     private static void Show(Diagnosis diagnosis, Report report)
     {
-        if (report.IsForPerson)
-            AnsiConsole.Write(DiagnosisText.Screen(diagnosis));
+        if (report.IsInteractive)
+            AnsiConsole.Write(DiagnosisText.Render(diagnosis));
         else
-            report.Result(diagnosis, DiagnosisJson.Default.Diagnosis, () => DiagnosisText.Lines(diagnosis));
+            report.WriteResult(diagnosis, DiagnosisJson.Default.Diagnosis, () => DiagnosisText.FormatLines(diagnosis));
     }
 
     private static Failure WithCleanup(Failure failure, Examination examination) =>
-        examination.Cleaned is { } cleaned ? failure with { Message = $"{failure.Message} {cleaned.Summary} {cleaned.Advice}".TrimEnd() } : failure;
+        examination.CleanupResult is { } cleaned ? failure with { Message = $"{failure.Message} {cleaned.Summary} {cleaned.Advice}".TrimEnd() } : failure;
 }

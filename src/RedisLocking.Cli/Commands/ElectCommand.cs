@@ -45,13 +45,13 @@ internal sealed class ElectCommand
 
     private Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock) =>
         OperatingSystem.IsWindows()
-            ? throw CommandOptions.WindowsHasNot(Name)
+            ? throw CommandOptions.NotSupportedOnWindows(Name)
             : RunAsync(_command.Read(parsed, Read), parsed.GetValue(_once), backend, report, clock);
 
     [UnsupportedOSPlatform("windows")]
     private static async Task<int> RunAsync(RunRequest request, bool once, ILockBackend backend, Report report, TimeProvider clock)
     {
-        await ShortTtl.RefuseAsync(backend, request.Lock, clock).ConfigureAwait(false);
+        await TtlValidator.ValidateAsync(backend, request.Lock, clock).ConfigureAwait(false);
         using var run = new ElectedRun(backend, request, once, report, clock);
         return await run.RunAsync().ConfigureAwait(false);
     }
@@ -63,7 +63,7 @@ internal sealed class ElectCommand
             new LockName(parsed.GetRequiredValue(_name)), ttl, Timeout.InfiniteTimeSpan, owner, RequestKind.Leader,
             Value: parsed.GetValue(_value) ?? Environment.MachineName)
         {
-            EndsAtLongOutage = parsed.GetValue(_once),
+            FailsOnLongOutage = parsed.GetValue(_once),
         };
     }
 }

@@ -16,7 +16,7 @@ internal static class HandleArgument
     };
 
     /// <summary>Reads the handle from the argument, standard input or the environment.</summary>
-    /// <exception cref="FailedException">The handle is missing.</exception>
+    /// <exception cref="CommandException">The handle is missing.</exception>
     public static string Read(ParseResult parsed, Argument<string> argument)
     {
         var handle = parsed.GetValue(argument) switch
@@ -27,6 +27,6 @@ internal static class HandleArgument
         };
         return handle is { Length: > 0 }
             ? handle
-            : throw FailedException.Usage($"the lease handle is missing. Pass it as an argument, on standard input (-), or in {Variable}.");
+            : throw CommandException.Usage($"the lease handle is missing. Pass it as an argument, on standard input (-), or in {Variable}.");
     }
 }

@@ -15,13 +15,13 @@ internal sealed class HoldOptions
 
     public IEnumerable<Option> Options => [_ttl, _owner];
 
-    /// <exception cref="FailedException">A value is invalid or out of range.</exception>
+    /// <exception cref="CommandException">A value is invalid or out of range.</exception>
     public (TimeSpan Ttl, string Owner) Read(ParseResult parsed)
     {
         var ttl = Duration(parsed, _ttl, LeaseOptions.DefaultTtl);
         return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl
             ? (ttl, parsed.GetValue(_owner) ?? DefaultOwner())
-            : throw FailedException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
+            : throw CommandException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
     }
 
     /// <summary>The duration that was typed, or the default.</summary>
@@ -33,7 +33,7 @@ internal sealed class HoldOptions
         var duration = DurationSetting.Parse(text);
         if (!duration.IsExplicit)
         {
-            throw FailedException.Usage(
+            throw CommandException.Usage(
                 $"{option.Name} takes a number and a unit, such as 250ms, 30s, 5m or 24h; {SettingValue.Display(text)} is not a duration.");
         }
 

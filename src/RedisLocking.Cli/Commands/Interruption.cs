@@ -8,31 +8,31 @@ namespace RedisLocking.Cli.Commands;
 internal sealed class Interruption : IDisposable
 {
     // SIGINT has the same number on all systems.
-    private const int CancelKey = 2;
+    private const int SigInt = 2;
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _interrupted = new();
-    private readonly IDisposable _listening;
-    private int _signal = CancelKey;
-    private bool _isOver;
+    private readonly IDisposable _registration;
+    private int _signal = SigInt;
+    private bool _isDisposed;
 
     public Interruption()
     {
         Token = _interrupted.Token;
-        _listening = OperatingSystem.IsWindows() ? OnCancelKey() : OnSignals();
+        _registration = OperatingSystem.IsWindows() ? RegisterCancelKey() : RegisterSignals();
     }
 
     public CancellationToken Token { get; }
 
     /// <summary>Gets the exit code for the signal that was received.</summary>
-    public int ExitCode => ExitCodes.OfSignal(_signal);
+    public int ExitCode => ExitCodes.FromSignal(_signal);
 
     /// <summary>Cancels the command. Signals arrive on a separate thread, and have no effect after this object is disposed.</summary>
     public void Interrupt(int signal)
     {
         lock (_gate)
         {
-            if (_isOver)
+            if (_isDisposed)
                 return;
             _signal = signal;
 
@@ -43,21 +43,21 @@ internal sealed class Interruption : IDisposable
 
     public void Dispose()
     {
-        _listening.Dispose();
+        _registration.Dispose();
         lock (_gate)
         {
-            _isOver = true;
+            _isDisposed = true;
             _interrupted.Dispose();
         }
     }
 
     [UnsupportedOSPlatform("windows")]
-    private Signals OnSignals() => Signals.Listen(Signals.Ending, Interrupt);
+    private Signals RegisterSignals() => Signals.Listen(Signals.Terminating, Interrupt);
 
-    private System.Runtime.InteropServices.PosixSignalRegistration OnCancelKey() =>
+    private System.Runtime.InteropServices.PosixSignalRegistration RegisterCancelKey() =>
         System.Runtime.InteropServices.PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGINT, context =>
         {
             context.Cancel = true;
-            Interrupt(CancelKey);
+            Interrupt(SigInt);
         });
 }

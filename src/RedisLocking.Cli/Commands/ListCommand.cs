@@ -20,12 +20,12 @@ internal sealed class ListCommand
     private static async Task<int> ListAsync(string prefix, ILockBackend backend, Report report)
     {
         var locks = await LockList.ReadAsync(backend, prefix, CancellationToken.None).ConfigureAwait(false);
-        if (report.IsForPerson)
-            LockListing.Write(locks);
+        if (report.IsInteractive)
+            TerminalLockTable.Write(locks);
         else if (report.IsJson)
-            report.Result(locks, CommandJson.Default.IReadOnlyListLockSeen, () => "");
+            report.WriteResult(locks, CommandJson.Default.IReadOnlyListLockView, () => "");
         else
             LockLines.Write(locks, report.Output);
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 }

@@ -48,7 +48,7 @@ internal sealed class LockOptions
     public LockOptions() => _mode.CompletionSources.Add("read", "write");
 
     /// <summary>Reads the lock request.</summary>
-    /// <exception cref="FailedException">A value is invalid or out of range.</exception>
+    /// <exception cref="CommandException">A value is invalid or out of range.</exception>
     public LockRequest Read(ParseResult parsed, TimeSpan defaultWait = default)
     {
         var (ttl, owner) = _hold.Read(parsed);
@@ -57,7 +57,7 @@ internal sealed class LockOptions
         var minHold = HoldOptions.Duration(parsed, _minHold, TimeSpan.Zero);
         return minHold <= LeaseOptions.MaxTtl
             ? new LockRequest(new LockName(parsed.GetRequiredValue(_key)), ttl, wait, owner, kind, permits) { MinHold = minHold }
-            : throw FailedException.Usage($"--min-hold must be at most 24h, but is '{parsed.GetValue(_minHold)}'.");
+            : throw CommandException.Usage($"--min-hold must be at most 24h, but is '{parsed.GetValue(_minHold)}'.");
     }
 
     private (RequestKind Kind, int Permits) ReadKind(ParseResult parsed) => (parsed.GetValue(_mode), parsed.GetValue(_permits)) switch
@@ -65,10 +65,10 @@ internal sealed class LockOptions
         (null, null) => (RequestKind.Exclusive, 1),
         (null, >= 1 and <= ILockProvider.MaxPermits and int permits) => (RequestKind.Permit, permits),
         (null, var permits) =>
-            throw FailedException.Usage(string.Create(CultureInfo.InvariantCulture, $"--permits must be from 1 to 1,000,000, but is {permits}.")),
-        (_, not null) => throw FailedException.Usage("--mode and --permits cannot be used together. A lock is either a reader-writer lock or a semaphore."),
+            throw CommandException.Usage(string.Create(CultureInfo.InvariantCulture, $"--permits must be from 1 to 1,000,000, but is {permits}.")),
+        (_, not null) => throw CommandException.Usage("--mode and --permits cannot be used together. A lock is either a reader-writer lock or a semaphore."),
         ("read", _) => (RequestKind.Read, 1),
         ("write", _) => (RequestKind.Write, 1),
-        var (mode, _) => throw FailedException.Usage($"--mode must be read or write, but is '{mode}'."),
+        var (mode, _) => throw CommandException.Usage($"--mode must be read or write, but is '{mode}'."),
     };
 }

@@ -17,10 +17,10 @@ internal static class PositionalArguments
         var words = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(result => result.Tokens).Select(token => token.Value).ToList();
         var separator = arguments.ToList().IndexOf(Separator);
         var countAfterSeparator = separator < 0 ? 0 : arguments.Count - separator - 1;
-        var before = words.Take(words.Count - countAfterSeparator).ToList();
-        if (before is [var first, ..] && !first.StartsWith('-') && parsed.CommandResult.Command.Name is RunCommand.Name or ElectCommand.Name)
+        var beforeSeparator = words.Take(words.Count - countAfterSeparator).ToList();
+        if (beforeSeparator is [var first, ..] && !first.StartsWith('-') && parsed.CommandResult.Command.Name is RunCommand.Name or ElectCommand.Name)
             return $"'{first}' is not an option. Write the command after --.";
-        return before.Find(word => word.StartsWith('-') && word is not ("-" or Separator)) is { } option
+        return beforeSeparator.Find(word => word.StartsWith('-') && word is not ("-" or Separator)) is { } option
             ? $"There is no option '{option}'. If it is not an option, write it after --."
             : null;
     }

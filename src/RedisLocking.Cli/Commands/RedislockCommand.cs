@@ -15,7 +15,7 @@ internal static class RedislockCommand
         };
         foreach (var option in host.Options)
             root.Add(option);
-        foreach (var command in Commands(host))
+        foreach (var command in CreateSubcommands(host))
             root.Add(command);
         return root;
     }
@@ -29,20 +29,20 @@ internal static class RedislockCommand
         var host = new CommandHost(clock);
         var parsed = Create(host).Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors is [var error, ..])
-            return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"{error.Message} See '{HelpOf(parsed.CommandResult)}'.")));
+            return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage($"{error.Message} See '{GetHelpCommand(parsed.CommandResult)}'.")));
 
         if (PositionalArguments.FindMisplaced(parsed, arguments) is { } misplaced)
-            return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"{misplaced} See '{HelpOf(parsed.CommandResult)}'.")));
+            return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage($"{misplaced} See '{GetHelpCommand(parsed.CommandResult)}'.")));
 
         // The commands handle signals themselves: run and elect forward them, and the others shut down gracefully.
         var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
         return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
     }
 
-    private static string HelpOf(CommandResult result) =>
+    private static string GetHelpCommand(CommandResult result) =>
         result.Command is RootCommand ? "redislock --help" : $"redislock {result.Command.Name} --help";
 
-    private static IEnumerable<Command> Commands(CommandHost host) =>
+    private static IEnumerable<Command> CreateSubcommands(CommandHost host) =>
     [
         new RunCommand().Create(host),
         new ElectCommand().Create(host),

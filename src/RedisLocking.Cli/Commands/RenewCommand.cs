@@ -20,11 +20,11 @@ internal sealed class RenewCommand
     private static async Task<int> RenewAsync(string handle, ILockBackend backend, Report report)
     {
         var isRenewed = await backend.RenewAsync(handle, CancellationToken.None).ConfigureAwait(false);
-        var seen = isRenewed ? await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false) : null;
-        if (seen is null)
-            throw FailedException.Lost("the lease is no longer valid. It expired, was released, or was force-released. Another caller might hold the lock.");
-        report.Result(
-            seen, CommandJson.Default.LeaseSeen, () => $"{seen.Name}: renewed, expires in {DurationText.Rounded(TimeSpan.FromSeconds(seen.ExpiresIn))}");
-        return ExitCodes.Done;
+        var lease = isRenewed ? await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false) : null;
+        if (lease is null)
+            throw CommandException.Lost("the lease is no longer valid. It expired, was released, or was force-released. Another caller might hold the lock.");
+        report.WriteResult(
+            lease, CommandJson.Default.LeaseView, () => $"{lease.Name}: renewed, expires in {DurationText.Rounded(TimeSpan.FromSeconds(lease.ExpiresIn))}");
+        return ExitCodes.Success;
     }
 }

@@ -30,14 +30,14 @@ internal sealed class RunCommand
     private async Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock)
     {
         if (OperatingSystem.IsWindows())
-            throw CommandOptions.WindowsHasNot(Name);
+            throw CommandOptions.NotSupportedOnWindows(Name);
 
         // By default, a job waits only until its next occurrence, when cron starts a new waiter. Waiters for a job that hangs would otherwise accumulate.
-        var job = _cron.Read(parsed, _command.Words(parsed), clock.GetUtcNow());
+        var job = _cron.Read(parsed, _command.GetCommandLine(parsed), clock.GetUtcNow());
         var request = _command.Read(parsed, _ => _lock.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
         if (job is not null)
-            CronOptions.RefuseUnfit(request.Lock);
-        await ShortTtl.RefuseAsync(backend, request.Lock, clock).ConfigureAwait(false);
+            CronOptions.ValidateLock(request.Lock);
+        await TtlValidator.ValidateAsync(backend, request.Lock, clock).ConfigureAwait(false);
         if (job is null)
         {
             using var run = new ExclusiveRun(backend, request, report, clock);

@@ -20,12 +20,12 @@ internal sealed class WaitsCommand
     private static async Task<int> ListAsync(string prefix, ILockBackend backend, Report report)
     {
         var waits = await backend.ListWaitsAsync(prefix, CancellationToken.None).ConfigureAwait(false);
-        if (report.IsForPerson)
+        if (report.IsInteractive)
             WaitTable.Write(waits);
         else if (report.IsJson)
-            report.Result(waits, CommandJson.Default.IReadOnlyListWaitSeen, () => "");
+            report.WriteResult(waits, CommandJson.Default.IReadOnlyListWaitView, () => "");
         else
             WaitTable.WriteLines(waits, report.Output);
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 }

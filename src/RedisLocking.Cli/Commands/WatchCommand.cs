@@ -9,7 +9,7 @@ namespace RedisLocking.Cli.Commands;
 internal sealed class WatchCommand
 {
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LeastInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Argument<string> _prefix = PrefixArgument.Create();
 
@@ -29,23 +29,23 @@ internal sealed class WatchCommand
     private async Task<int> WatchAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock)
     {
         var interval = HoldOptions.Duration(parsed, _interval, DefaultInterval);
-        if (interval < LeastInterval)
-            throw FailedException.Usage($"--interval must be 50ms or more, but is '{parsed.GetValue(_interval)}'.");
+        if (interval < MinInterval)
+            throw CommandException.Usage($"--interval must be 50ms or more, but is '{parsed.GetValue(_interval)}'.");
 
         var prefix = parsed.GetValue(_prefix) ?? "";
         using var interruption = new Interruption();
         try
         {
-            if (report.IsForPerson)
+            if (report.IsInteractive)
             {
-                await LiveLockTable.ShowAsync(cancel => LockList.ReadAsync(backend, prefix, cancel), interval, clock, interruption.Token).ConfigureAwait(false);
+                await LiveLockTable.ShowAsync(token => LockList.ReadAsync(backend, prefix, token), interval, clock, interruption.Token).ConfigureAwait(false);
             }
             else
             {
                 await WriteEventsAsync(backend.WatchAsync(prefix, interval, interruption.Token), report).ConfigureAwait(false);
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
         {
@@ -53,11 +53,11 @@ internal sealed class WatchCommand
         }
     }
 
-    private static async Task WriteEventsAsync(IAsyncEnumerable<EventSeen> events, Report report)
+    private static async Task WriteEventsAsync(IAsyncEnumerable<EventView> events, Report report)
     {
-        await foreach (var one in events.ConfigureAwait(false))
-            report.Result(
-                one, CommandJson.Default.EventSeen,
-                () => string.Join('\t', one.At.ToString("O"), one.Type, new LockName(one.Name), one.Owner));
+        await foreach (var lockEvent in events.ConfigureAwait(false))
+            report.WriteResult(
+                lockEvent, CommandJson.Default.EventView,
+                () => string.Join('\t', lockEvent.At.ToString("O"), lockEvent.Type, new LockName(lockEvent.Name), lockEvent.Owner));
     }
 }

@@ -10,7 +10,7 @@ namespace RedisLocking.Cli.Completions;
 /// </summary>
 internal static class BashScript
 {
-    public static string Of(RootCommand root) =>
+    public static string Generate(RootCommand root) =>
         $$"""
         _redislock() {
             local word="${COMP_WORDS[COMP_CWORD]}" before="${COMP_WORDS[COMP_CWORD-1]}" command="" index
@@ -20,7 +20,7 @@ internal static class BashScript
                     return
                 fi
                 case "${COMP_WORDS[index]}" in
-                    {{string.Join('|', Names(root.Subcommands))}}) [ -n "$command" ] || command="${COMP_WORDS[index]}" ;;
+                    {{string.Join('|', GetNames(root.Subcommands))}}) [ -n "$command" ] || command="${COMP_WORDS[index]}" ;;
                 esac
             done
             case "$before" in
@@ -28,7 +28,7 @@ internal static class BashScript
             esac
             case "$command" in
         {{string.Join('\n', root.Subcommands.Select(command => CommandCase(root, command)))}}
-        {{Case("*", [.. Names(root.Subcommands), .. Options(root)])}}
+        {{Case("*", [.. GetNames(root.Subcommands), .. GetOptionNames(root)])}}
             esac
         }
         complete -F _redislock redislock
@@ -38,25 +38,25 @@ internal static class BashScript
     private static string CommandCase(RootCommand root, Command command)
     {
         var globalOptions = root.Options.Where(option => option.Recursive && option is not HelpOption);
-        return Case(command.Name, [.. command.Arguments.SelectMany(Labels), .. Options(command), .. Names(globalOptions)]);
+        return Case(command.Name, [.. command.Arguments.SelectMany(GetLabels), .. GetOptionNames(command), .. GetNames(globalOptions)]);
     }
 
     private static string ValueCase(Option option) => option.HelpName == "file"
         ? $"        {option.Name}) compopt -o filenames 2>/dev/null; local IFS=$'\\n'; COMPREPLY=($(compgen -f -- \"$word\")); return ;;"
-        : Case(string.Join('|', option.Aliases.Prepend(option.Name)), Labels(option), " return");
+        : Case(string.Join('|', option.Aliases.Prepend(option.Name)), GetLabels(option), " return");
 
-    private static string Case(string pattern, IEnumerable<string> words, string after = "") =>
-        $"        {pattern}) COMPREPLY=($(compgen -W \"{string.Join(' ', words)}\" -- \"$word\"));{after} ;;";
+    private static string Case(string pattern, IEnumerable<string> words, string suffix = "") =>
+        $"        {pattern}) COMPREPLY=($(compgen -W \"{string.Join(' ', words)}\" -- \"$word\"));{suffix} ;;";
 
     private static IEnumerable<Option> OptionsWithValues(RootCommand root) =>
         root.Options.Concat(root.Subcommands.SelectMany(command => command.Options))
             .Where(option => option.Arity.MinimumNumberOfValues > 0)
             .DistinctBy(option => option.Name, StringComparer.Ordinal);
 
-    private static IEnumerable<string> Options(Command command) =>
-        Names(command.Options.Where(option => !option.Hidden)).Distinct(StringComparer.Ordinal);
+    private static IEnumerable<string> GetOptionNames(Command command) =>
+        GetNames(command.Options.Where(option => !option.Hidden)).Distinct(StringComparer.Ordinal);
 
-    private static IEnumerable<string> Names(IEnumerable<Symbol> symbols) => symbols.Select(symbol => symbol.Name);
+    private static IEnumerable<string> GetNames(IEnumerable<Symbol> symbols) => symbols.Select(symbol => symbol.Name);
 
-    private static IEnumerable<string> Labels(Symbol symbol) => symbol.GetCompletions(CompletionContext.Empty).Select(item => item.Label);
+    private static IEnumerable<string> GetLabels(Symbol symbol) => symbol.GetCompletions(CompletionContext.Empty).Select(item => item.Label);
 }

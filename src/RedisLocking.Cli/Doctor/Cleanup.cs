@@ -8,12 +8,12 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
 {
     private const int PageSize = 1000;
 
-    private readonly SortedSet<string> _left = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _remaining = new(StringComparer.Ordinal);
 
     /// <summary>Gets the remaining keys that the server didn't allow to be deleted.</summary>
-    public IReadOnlyList<string> LeftKeys => [.. _left];
+    public IReadOnlyList<string> RemainingKeys => [.. _remaining];
 
-    private string ByHand =>
+    private string ManualCleanupAdvice =>
         $"Delete the keys that start with {sandbox.LockArea.Prefix}: or {sandbox.StoreArea.Prefix}: as a user with that permission. "
         + "Your locks do not depend on them.";
 
@@ -23,29 +23,29 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
         try
         {
             await DeleteAsync(sandbox.KnownKeys, wereFound: false);
-            var whyUnsure = await ScanAsync();
-            if (_left.Count > 0)
+            var incompleteReason = await ScanAsync();
+            if (_remaining.Count > 0)
             {
                 return Verdict.Warning(
-                    $"The server did not allow deleting {Sentence.Count(_left.Count, "key", "keys")} of this run, such as {_left.Min}.", ByHand);
+                    $"The server did not allow deleting {Sentence.Count(_remaining.Count, "key", "keys")} of this run, such as {_remaining.Min}.", ManualCleanupAdvice);
             }
 
-            if (whyUnsure is null)
+            if (incompleteReason is null)
                 return Verdict.Ok("No key of this run is left.");
             return Verdict.Unknown(
-                $"The known keys of this run are deleted, but {whyUnsure}. Some records of the versioned store might remain, and expire within 10 minutes.",
+                $"The known keys of this run are deleted, but {incompleteReason}. Some records of the versioned store might remain, and expire within 10 minutes.",
                 $"To verify this, search for {sandbox.LockArea.Pattern} and {sandbox.StoreArea.Pattern} with redis-cli --scan --pattern.");
         }
         catch (StoreFailure failure)
         {
-            return Verdict.Warning(Sentence.Of($"keys of this run might remain: {failure.Message}"), ByHand);
+            return Verdict.Warning(Sentence.From($"keys of this run might remain: {failure.Message}"), ManualCleanupAdvice);
         }
     }
 
     /// <summary>Deletes the keys that a scan finds. Returns the reason why the scan is incomplete, or null if it's complete.</summary>
     private async Task<string?> ScanAsync()
     {
-        var began = sandbox.Clock.GetTimestamp();
+        var startedAt = sandbox.Clock.GetTimestamp();
         try
         {
             foreach (var area in (KeyArea[])[sandbox.StoreArea, sandbox.LockArea])
@@ -53,14 +53,14 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
                 await foreach (var page in client.ScanAsync(area.Pattern, PageSize))
                 {
                     await DeleteAsync(page, wereFound: true);
-                    if (sandbox.Clock.GetElapsedTime(began) > sandbox.Patience)
+                    if (sandbox.Clock.GetElapsedTime(startedAt) > sandbox.CheckTimeout)
                         return "the server has too many keys to scan for others";
                 }
             }
 
             return null;
         }
-        catch (StoreFailure refusal) when (refusal.IsLasting)
+        catch (StoreFailure rejection) when (rejection.IsPermanent)
         {
             return "the server does not allow scanning for others";
         }
@@ -69,16 +69,16 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
     // Send one command for each key, because the keys are in different hash slots.
     private async Task DeleteAsync(IEnumerable<string> keys, bool wereFound)
     {
-        var left = await Task.WhenAll(keys.Select(async key => await IsLeftAsync(key, wereFound) ? key : null));
-        _left.UnionWith(left.OfType<string>());
+        var remaining = await Task.WhenAll(keys.Select(async key => await RemainsAfterDeleteAsync(key, wereFound) ? key : null));
+        _remaining.UnionWith(remaining.OfType<string>());
     }
 
     // Returns false if the key is gone. A key from a scan is known to exist. Any other might not, for example if the user can't access its prefix.
-    private async Task<bool> IsLeftAsync(RedisKey key, bool wasFound)
+    private async Task<bool> RemainsAfterDeleteAsync(RedisKey key, bool wasFound)
     {
-        var deleteReply = await client.UnlessRefusedAsync("DEL", key);
+        var deleteReply = await client.TryExecuteAsync("DEL", key);
         if (deleteReply is not null)
             return false;
-        return wasFound || (await client.UnlessRefusedAsync("EXISTS", key) is { } exists && (bool)exists);
+        return wasFound || (await client.TryExecuteAsync("EXISTS", key) is { } exists && (bool)exists);
     }
 }

@@ -12,7 +12,7 @@ internal sealed class DoctorClient : IAsyncDisposable
 {
     // The time that Sentinel discovery and process startup can add to a connection attempt.
     private static readonly TimeSpan AttemptMargin = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly ScriptRunner _runner;
     private readonly ClientFactory _factory;
@@ -57,19 +57,19 @@ internal sealed class DoctorClient : IAsyncDisposable
         {
             var ping = PingAsync();
             await Task.WhenAny(ping, connection.OpenAsync());
-            var why = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true
+            var reason = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true
                 ? "the server is a Sentinel, so add serviceName=… to the connection string"
                 : connection.Diagnosis;
-            if (why is not null)
-                throw new StoreFailure(why, mayHaveRun: false, innerException: null);
+            if (reason is not null)
+                throw new StoreFailure(reason, mayHaveRun: false, innerException: null);
 
             try
             {
                 return await ping;
             }
-            catch (StoreFailure failure) when (!failure.IsLasting && !EntryRules.AreMissing(failure.Message) && _runner.Clock.Now < endOfAttempt)
+            catch (StoreFailure failure) when (!failure.IsPermanent && !ConnectionRules.AreMissing(failure.Message) && _runner.Clock.Now < endOfAttempt)
             {
-                await Task.Delay(RetryPause, Clock);
+                await Task.Delay(RetryDelay, Clock);
             }
         }
     }
@@ -87,18 +87,18 @@ internal sealed class DoctorClient : IAsyncDisposable
     public Task<T> RunAsync<T>(Func<IConnectionMultiplexer, Task<T>> send)
     {
         var deadline = Deadline;
-        return _runner.RunAsync(send, (multiplexer, call) => _runner.AnswerAsync(call(multiplexer), deadline), deadline);
+        return _runner.RunAsync(send, (multiplexer, call) => _runner.WaitForReplyAsync(call(multiplexer), deadline), deadline);
     }
 
     /// <summary>Sends a command like <see cref="RunAsync"/>, but returns null if the command is rejected.</summary>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
-    public async Task<RedisResult?> UnlessRefusedAsync(string command, params object[] arguments)
+    public async Task<RedisResult?> TryExecuteAsync(string command, params object[] arguments)
     {
         try
         {
             return await RunAsync(multiplexer => multiplexer.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary));
         }
-        catch (StoreFailure refusal) when (refusal.IsLasting)
+        catch (StoreFailure rejection) when (rejection.IsPermanent)
         {
             return null;
         }
@@ -106,16 +106,16 @@ internal sealed class DoctorClient : IAsyncDisposable
 
     /// <summary>Sends a command once. Returns the error message if the server or the client rejects it, and otherwise null.</summary>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
-    public Task<string?> RefusalOfAsync(Func<IConnectionMultiplexer, Task> send) => RunAsync(async multiplexer =>
+    public Task<string?> FindRejectionAsync(Func<IConnectionMultiplexer, Task> send) => RunAsync(async multiplexer =>
     {
         try
         {
             await send(multiplexer);
             return null;
         }
-        catch (Exception refusal) when (IsRefusal(refusal))
+        catch (Exception rejection) when (IsRejection(rejection))
         {
-            return refusal.Message;
+            return rejection.Message;
         }
     });
 
@@ -126,7 +126,7 @@ internal sealed class DoctorClient : IAsyncDisposable
         var scan = new KeyScan(_runner, Timeout);
         for (var cursor = ScanCursor.First; cursor is not null;)
         {
-            var page = await scan.PageAsync(pattern, cursor, pageSize);
+            var page = await scan.GetPageAsync(pattern, cursor, pageSize);
             yield return page.Keys;
             cursor = page.Next;
         }
@@ -134,15 +134,15 @@ internal sealed class DoctorClient : IAsyncDisposable
 
     /// <summary>Queries a server that the locks have no connection to. Returns null if the server is unreachable or doesn't respond.</summary>
     /// <param name="options">The options for a connection to only that server.</param>
-    /// <param name="ask">The query, which must apply its own timeout.</param>
-    public async Task<T?> VisitAsync<T>(ConfigurationOptions options, Func<IServer, Task<T?>> ask)
+    /// <param name="query">The query, which must apply its own timeout.</param>
+    public async Task<T?> QueryServerAsync<T>(ConfigurationOptions options, Func<IServer, Task<T?>> query)
         where T : class
     {
         var connecting = _factory.For(options).ConnectAsync(attempts: 1);
         try
         {
             var multiplexer = await connecting.WaitAsync(Timeout, Clock);
-            return await ask(multiplexer.GetServer(options.EndPoints[0]));
+            return await query(multiplexer.GetServer(options.EndPoints[0]));
         }
         catch (Exception error) when (error is RedisException or TimeoutException)
         {
@@ -157,5 +157,5 @@ internal sealed class DoctorClient : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.Connection.DisposeAsync();
 
     /// <summary>Returns whether the server replied with an error, or the connection string disables the command.</summary>
-    public static bool IsRefusal(Exception error) => error is RedisServerException or RedisCommandException;
+    public static bool IsRejection(Exception error) => error is RedisServerException or RedisCommandException;
 }

@@ -13,7 +13,7 @@ internal sealed class Examination : IAsyncDisposable
 
     /// <summary>Initializes a run without connecting.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    /// <exception cref="FailedException">A prefix is invalid.</exception>
+    /// <exception cref="CommandException">A prefix is invalid.</exception>
     public Examination(RedisLockOptions options, string storePrefix, TimeProvider clock)
     {
         _sandbox = new Sandbox(RedisLockOptionsRules.Checked(options, _ => null), storePrefix, clock);
@@ -22,47 +22,47 @@ internal sealed class Examination : IAsyncDisposable
     }
 
     /// <summary>Gets the result of the cleanup, or null if the run stopped before it wrote anything.</summary>
-    public Verdict? Cleaned { get; private set; }
+    public Verdict? CleanupResult { get; private set; }
 
     /// <summary>Runs all checks.</summary>
-    /// <exception cref="FailedException">No primary responds, or it has stopped responding.</exception>
+    /// <exception cref="CommandException">No primary responds, or it has stopped responding.</exception>
     public async Task<Diagnosis> RunAsync(CancellationToken cancellationToken)
     {
         try
         {
-            var survey = await Survey.TakeAsync(_client).WaitAsync(cancellationToken);
+            var survey = await Topology.DiscoverAsync(_client).WaitAsync(cancellationToken);
             List<Check> checks =
             [
-                Members.Check(survey).Of("servers"),
-                (await Sentinels.CheckAsync(_client, survey).WaitAsync(cancellationToken)).Of("sentinels"),
-                OfEach(survey.Answering, Eviction.Check).Of("eviction"),
-                OfEach(survey.Answering, Memory.Check).Of("memory"),
-                OfEach(survey.Answering, Persistence.Check).Of("persistence"),
-                OfEach(survey.Primaries, primary => Replication.Check(primary, survey.Setup == Survey.Cluster)).Of("replicas"),
-                Clocks.Check(survey.Answering).Of("clock"),
-                Latency.Check(survey.Primaries).Of("latency"),
+                TopologyCheck.Check(survey).ToCheck("servers"),
+                (await SentinelCheck.CheckAsync(_client, survey).WaitAsync(cancellationToken)).ToCheck("sentinels"),
+                CheckEach(survey.Responding, EvictionPolicyCheck.Check).ToCheck("eviction"),
+                CheckEach(survey.Responding, MemoryCheck.Check).ToCheck("memory"),
+                CheckEach(survey.Responding, PersistenceCheck.Check).ToCheck("persistence"),
+                CheckEach(survey.Primaries, primary => ReplicationCheck.Check(primary, survey.Setup == Topology.Cluster)).ToCheck("replicas"),
+                ClockCheck.Check(survey.Responding).ToCheck("clock"),
+                LatencyCheck.Check(survey.Primaries).ToCheck("latency"),
             ];
             try
             {
-                checks.Add((await new Rights(_client, _sandbox, survey).CheckAsync(cancellationToken)).Of("rights"));
+                checks.Add((await new PermissionCheck(_client, _sandbox, survey).CheckAsync(cancellationToken)).ToCheck("rights"));
                 checks.AddRange(await new Features(_sandbox, _client, survey.Primaries, cancellationToken).TryAllAsync());
             }
             finally
             {
-                Cleaned = await _cleanup.RunAsync();
+                CleanupResult = await _cleanup.RunAsync();
             }
 
-            NodeSeen[] nodes = [.. survey.Nodes.Select(node => new NodeSeen(node.Address, node.IsPrimary ? "primary" : "replica", node.Version))];
-            return new Diagnosis(survey.Setup, nodes, [.. checks, Cleaned!.Of("cleanup")], _cleanup.LeftKeys);
+            NodeView[] nodes = [.. survey.Nodes.Select(node => new NodeView(node.Address, node.IsPrimary ? "primary" : "replica", node.Version))];
+            return new Diagnosis(survey.Setup, nodes, [.. checks, CleanupResult!.ToCheck("cleanup")], _cleanup.RemainingKeys);
         }
         catch (StoreFailure failure)
         {
-            var advice = EntryRules.AreMissing(failure.Message) ? $" {EntryRules.Advice(_client)}" : "";
-            throw FailedException.Unavailable($"Redis could not be examined: {failure.Message}.{advice}");
+            var advice = ConnectionRules.AreMissing(failure.Message) ? $" {ConnectionRules.GetAdvice(_client)}" : "";
+            throw CommandException.Unavailable($"Redis could not be examined: {failure.Message}.{advice}");
         }
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 
-    private static Verdict OfEach(IEnumerable<Node> nodes, Func<Node, Verdict> check) => Verdict.OfNodes(nodes.Select(node => (node.Address, check(node))));
+    private static Verdict CheckEach(IEnumerable<Node> nodes, Func<Node, Verdict> check) => Verdict.Combine(nodes.Select(node => (node.Address, check(node))));
 }

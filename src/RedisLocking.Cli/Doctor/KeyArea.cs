@@ -9,18 +9,18 @@ namespace RedisLocking.Cli.Doctor;
 /// </summary>
 internal sealed class KeyArea
 {
-    private const int LongestPrefix = 128;
+    private const int MaxPrefixLength = 128;
 
-    private KeyArea(string userPrefix, string channels, string run, string option)
+    private KeyArea(string userPrefix, string channels, string runId, string option)
     {
-        Prefix = $"{userPrefix}:{channels}:doctor-{run}";
+        Prefix = $"{userPrefix}:{channels}:doctor-{runId}";
         KeyRule = $"~{KeySpace.EscapeGlob(userPrefix)}:*";
         ChannelRule = $"&{KeySpace.EscapeGlob(userPrefix)}:{channels}:*";
-        var hasValidLength = userPrefix.Length > 0 && Prefix.Length <= LongestPrefix;
+        var hasValidLength = userPrefix.Length > 0 && Prefix.Length <= MaxPrefixLength;
         if (!hasValidLength || userPrefix.Any(character => character is '{' or '}' || char.IsControl(character)))
         {
-            var maxLength = LongestPrefix - Prefix.Length + userPrefix.Length;
-            throw FailedException.Usage($"for doctor, {option} must have 1 to {maxLength} characters, without braces or control characters.");
+            var maxLength = MaxPrefixLength - Prefix.Length + userPrefix.Length;
+            throw CommandException.Usage($"for doctor, {option} must have 1 to {maxLength} characters, without braces or control characters.");
         }
     }
 
@@ -36,9 +36,9 @@ internal sealed class KeyArea
     public string ChannelRule { get; }
 
     /// <summary>Creates the area under a prefix of the user.</summary>
-    /// <exception cref="FailedException">The prefix is invalid or too long.</exception>
-    public static KeyArea OfLocks(string userPrefix, string run) => new(userPrefix, "wake", run, "--prefix");
+    /// <exception cref="CommandException">The prefix is invalid or too long.</exception>
+    public static KeyArea ForLocks(string userPrefix, string runId) => new(userPrefix, "wake", runId, "--prefix");
 
-    /// <inheritdoc cref="OfLocks"/>
-    public static KeyArea OfStore(string userPrefix, string run) => new(userPrefix, "revision", run, "--store-prefix");
+    /// <inheritdoc cref="ForLocks"/>
+    public static KeyArea ForStore(string userPrefix, string runId) => new(userPrefix, "revision", runId, "--store-prefix");
 }

@@ -14,21 +14,21 @@ internal sealed class Sandbox : IAsyncDisposable
     /// <summary>The partition of the store. In Redis Cluster, the history requires one.</summary>
     public const string Partition = "doctor";
 
-    private static readonly string[] BesideCounter = ["", ":member", ":held-off", ":promotion"];
-    private static readonly string[] BesideRevision = ["", ":index", ":history", ":changes", ":ends", ":leases", ":checked"];
+    private static readonly string[] CounterSuffixes = ["", ":member", ":held-off", ":promotion"];
+    private static readonly string[] RevisionSuffixes = ["", ":index", ":history", ":changes", ":ends", ":leases", ":checked"];
 
     private readonly RedisLockOptions _options;
     private readonly HashSet<string> _keys = new(StringComparer.Ordinal);
     private readonly List<IAsyncDisposable> _opened = [];
-    private RedisLockProvider? _one;
-    private RedisLockProvider? _other;
+    private RedisLockProvider? _first;
+    private RedisLockProvider? _second;
     private RedisVersionedStore? _store;
 
     public Sandbox(RedisLockOptions options, string storePrefix, TimeProvider clock)
     {
-        var run = RandomNumberGenerator.GetHexString(8, lowercase: true);
-        LockArea = KeyArea.OfLocks(options.KeyPrefix, run);
-        StoreArea = KeyArea.OfStore(storePrefix, run);
+        var runId = RandomNumberGenerator.GetHexString(8, lowercase: true);
+        LockArea = KeyArea.ForLocks(options.KeyPrefix, runId);
+        StoreArea = KeyArea.ForStore(storePrefix, runId);
         Keys = new KeySpace(LockArea.Prefix);
         Clock = clock;
         _options = options.Clone();
@@ -48,42 +48,42 @@ internal sealed class Sandbox : IAsyncDisposable
     public TimeSpan Timeout => _options.OperationDeadline;
 
     /// <summary>Gets the time limit for a check or for the cleanup. Scans take longer on a server with more keys.</summary>
-    public TimeSpan Patience => 5 * Timeout;
+    public TimeSpan CheckTimeout => 5 * Timeout;
 
     /// <summary>Gets the keys that the checks might have written so far. Keys with random names aren't included, but all of them have a TTL.</summary>
     public IReadOnlyCollection<string> KnownKeys => _keys;
 
-    public RedisLockProvider One => _one ??= NewProvider(_ => { });
+    public RedisLockProvider First => _first ??= CreateProvider(_ => { });
 
     /// <summary>Gets a provider with separate connections, which simulates a second process.</summary>
-    public RedisLockProvider Other => _other ??= NewProvider(_ => { });
+    public RedisLockProvider Second => _second ??= CreateProvider(_ => { });
 
-    public IVersionedStore Store => _store ??= NewStore();
+    public IVersionedStore Store => _store ??= CreateStore();
 
-    public RedisLockProvider NewProvider(Action<RedisLockOptions> change)
+    public RedisLockProvider CreateProvider(Action<RedisLockOptions> configure)
     {
         var options = _options.Clone();
-        change(options);
-        return Opened(new RedisLockProvider(options, Clock) { SpreadsHoldOff = false });
+        configure(options);
+        return Track(new RedisLockProvider(options, Clock) { SpreadsHoldOff = false });
     }
 
     public LockName Lock(string name)
     {
-        var keys = Keys.Of(name);
-        string[] counters = [Keys.Token(name, cluster: false)!, Keys.Token(name, cluster: true)!, Keys.TokenOfLock(name)!];
-        string[] acks = [Keys.Acks(tag: null)!, Keys.Acks(HashSlot.TagOf(KeySpace.SlotOf(name)))!, Keys.Acks(name)!];
-        _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Answer!, Keys.Waits!, .. acks]);
-        _keys.UnionWith(counters.SelectMany(counter => BesideCounter.Select(suffix => counter + suffix)));
+        var keys = Keys.ForLock(name);
+        string[] counters = [Keys.GetCounter(name, cluster: false)!, Keys.GetCounter(name, cluster: true)!, Keys.GetLockCounter(name)!];
+        string[] acks = [Keys.Acks(tag: null)!, Keys.Acks(HashSlot.GetTag(KeySpace.GetSlot(name)))!, Keys.Acks(name)!];
+        _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Response!, Keys.Waits!, .. acks]);
+        _keys.UnionWith(counters.SelectMany(counter => CounterSuffixes.Select(suffix => counter + suffix)));
         return name;
     }
 
     /// <summary>Returns the name of a lock that is stored on the given primary.</summary>
-    public LockName LockOn(Node primary) => Lock(TagOf(primary));
+    public LockName LockOn(Node primary) => Lock(GetHashTag(primary));
 
     public string Entry(string key)
     {
         var entry = $"{StoreArea.Prefix}:{{{Partition}}}:{key}";
-        _keys.UnionWith([entry, .. Revisions().Select(revision => $"{revision}:of:{entry}")]);
+        _keys.UnionWith([entry, .. GetRevisionKeys().Select(revision => $"{revision}:of:{entry}")]);
         return key;
     }
 
@@ -96,7 +96,7 @@ internal sealed class Sandbox : IAsyncDisposable
     /// <summary>Returns a key on the given primary that no feature uses.</summary>
     public RedisKey ScratchKey(KeyArea area, Node primary)
     {
-        var key = $"{area.Prefix}:scratch:{{{TagOf(primary)}}}";
+        var key = $"{area.Prefix}:scratch:{{{GetHashTag(primary)}}}";
         _keys.Add(key);
         return key;
     }
@@ -104,13 +104,13 @@ internal sealed class Sandbox : IAsyncDisposable
     /// <summary>Closes all providers and the store, so that nothing more is written.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_opened.Select(one => one.DisposeAsync().AsTask()));
+        await Task.WhenAll(_opened.Select(resource => resource.DisposeAsync().AsTask()));
         _opened.Clear();
     }
 
-    private RedisVersionedStore NewStore()
+    private RedisVersionedStore CreateStore()
     {
-        _keys.UnionWith(Revisions().SelectMany(revision => BesideRevision.Select(suffix => revision + suffix)));
+        _keys.UnionWith(GetRevisionKeys().SelectMany(revision => RevisionSuffixes.Select(suffix => revision + suffix)));
         var options = new RedisStoreOptions
         {
             ConnectionString = _options.ConnectionString,
@@ -122,22 +122,22 @@ internal sealed class Sandbox : IAsyncDisposable
 
         // The tests store only integers, and the Native AOT build has no reflection-based JSON serialization.
         options.SerializerOptions.TypeInfoResolver = DiagnosisJson.Default;
-        return Opened(new RedisVersionedStore(options, Clock));
+        return Track(new RedisVersionedStore(options, Clock));
     }
 
-    private string[] Revisions() =>
+    private string[] GetRevisionKeys() =>
     [
         $"{StoreArea.Prefix}:revision",
-        $"{StoreArea.Prefix}:revision:{{{HashSlot.TagOf(KeySpace.SlotOf(Partition))}}}",
+        $"{StoreArea.Prefix}:revision:{{{HashSlot.GetTag(KeySpace.GetSlot(Partition))}}}",
         $"{StoreArea.Prefix}:revision:{{{Partition}}}",
     ];
 
-    private T Opened<T>(T one)
+    private T Track<T>(T resource)
         where T : IAsyncDisposable
     {
-        _opened.Add(one);
-        return one;
+        _opened.Add(resource);
+        return resource;
     }
 
-    private static string TagOf(Node primary) => primary.Slot is { } slot ? HashSlot.TagOf(slot) : "0";
+    private static string GetHashTag(Node primary) => primary.Slot is { } slot ? HashSlot.GetTag(slot) : "0";
 }

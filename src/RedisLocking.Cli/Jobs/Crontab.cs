@@ -17,25 +17,25 @@ internal sealed record Occurrence(DateTimeOffset Due, TimeSpan UntilNext)
 internal sealed class Crontab
 {
     /// <summary>How early a start can be. A scheduler on another machine, as in Kubernetes, has a different clock.</summary>
-    private static readonly TimeSpan MostEarly = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxEarlyStart = TimeSpan.FromMinutes(5);
 
     /// <summary>How late a start can be. It's enough to start a container, and less than the offset of a wrong time zone.</summary>
-    private static readonly TimeSpan MostLate = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan MaxLateStart = TimeSpan.FromMinutes(20);
 
     private readonly string _expression;
     private readonly string _zone;
     private readonly CronSchedule[] _schedules;
 
     /// <summary>Parses a schedule.</summary>
-    /// <exception cref="FailedException">The expression or the time zone is invalid.</exception>
+    /// <exception cref="CommandException">The expression or the time zone is invalid.</exception>
     public Crontab(string expression, string zone)
     {
         _expression = expression;
         _zone = zone;
         try
         {
-            var whole = CronSchedule.Parse(expression, zone);
-            Text = whole.Text;
+            var schedule = CronSchedule.Parse(expression, zone);
+            Text = schedule.Text;
 
             // If both day fields are restricted, cron starts the job when either matches, whereas the library requires both to match. Kubernetes treats */5
             // as restricted and cron doesn't, so the days of Kubernetes include the days of cron.
@@ -48,12 +48,12 @@ internal sealed class Crontab
             }
             else
             {
-                _schedules = [whole];
+                _schedules = [schedule];
             }
         }
-        catch (FormatException mistake)
+        catch (FormatException exception)
         {
-            throw FailedException.Usage(mistake.Message);
+            throw CommandException.Usage(exception.Message);
         }
     }
 
@@ -64,15 +64,15 @@ internal sealed class Crontab
     /// Returns the occurrence that has just passed or is about to occur. Cron uses the clock of its host, so the local clock identifies the right
     /// occurrence even if it's wrong.
     /// </summary>
-    /// <exception cref="FailedException">No occurrence is due.</exception>
-    public Occurrence Near(DateTimeOffset now)
+    /// <exception cref="CommandException">No occurrence is due.</exception>
+    public Occurrence GetOccurrence(DateTimeOffset now)
     {
-        var due = FindDue(now) ?? FindRepeated(now) ?? throw FailedException.Usage(string.Create(
+        var due = FindDue(now) ?? FindRepeated(now) ?? throw CommandException.Usage(string.Create(
             CultureInfo.InvariantCulture,
-            $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {After(now):u}. "
-            + $"A start can be up to {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. "
+            $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {GetNextAfter(now):u}. "
+            + $"A start can be up to {MaxEarlyStart.TotalMinutes} minutes early or {MaxLateStart.TotalMinutes} minutes late. "
             + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now."));
-        return new Occurrence(due, After(due) - due);
+        return new Occurrence(due, GetNextAfter(due) - due);
     }
 
     private static bool IsRestricted(string field) => field is not ("*" or "?" or "*/1");
@@ -83,7 +83,7 @@ internal sealed class Crontab
     /// </summary>
     private DateTimeOffset? FindRepeated(DateTimeOffset now)
     {
-        foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MostEarly, -MostLate])
+        foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MaxEarlyStart, -MaxLateStart])
         {
             if (_schedules[0].FindFirstPass(now + offset) is { } first && FindDue(first - offset) is { } due)
                 return due;
@@ -94,15 +94,15 @@ internal sealed class Crontab
 
     private DateTimeOffset? FindDue(DateTimeOffset now)
     {
-        var latest = _schedules.Max(one => one.AtOrBefore(now));
-        DateTimeOffset? last = now - latest < MostLate ? latest : null;
-        var next = After(now);
+        var latest = _schedules.Max(candidate => candidate.AtOrBefore(now));
+        DateTimeOffset? last = now - latest < MaxLateStart ? latest : null;
+        var next = GetNextAfter(now);
 
         // A late start that is misread as an early one loses its occurrence, so only the last tenth of an interval counts as early.
-        var earlyWindow = last is null ? MostEarly : Durations.Min(MostEarly, (next - last.Value) / 10);
+        var earlyWindow = last is null ? MaxEarlyStart : Durations.Min(MaxEarlyStart, (next - last.Value) / 10);
         var isEarly = next - now <= earlyWindow;
         return isEarly ? next : last;
     }
 
-    private DateTimeOffset After(DateTimeOffset time) => _schedules.Min(one => one.After(time));
+    private DateTimeOffset GetNextAfter(DateTimeOffset time) => _schedules.Min(candidate => candidate.After(time));
 }

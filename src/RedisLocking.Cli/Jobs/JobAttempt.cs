@@ -6,7 +6,7 @@ using RedisLocking.Core.Locks.Jobs;
 namespace RedisLocking.Cli.Jobs;
 
 /// <summary>Represents an attempt that the store has recorded for an occurrence.</summary>
-internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrence occurrence, int number, TimeProvider clock)
+internal sealed class JobAttempt(IJobBackend jobs, AcquiredLease lease, Occurrence occurrence, int number, TimeProvider clock)
 {
     public void AddVariables(Dictionary<string, string> variables)
     {
@@ -15,17 +15,17 @@ internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrenc
     }
 
     /// <summary>Records the occurrence as complete. Returns false if the lease is no longer valid.</summary>
-    /// <exception cref="FailedException">The store didn't respond within the TTL of the lease.</exception>
+    /// <exception cref="CommandException">The store didn't respond within the TTL of the lease.</exception>
     public async Task<bool> CompleteAsync()
     {
         try
         {
-            return await JobStep.RepeatAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None)
+            return await JobStep.RetryAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None)
                 .ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable)
         {
-            throw FailedException.Unavailable(
+            throw CommandException.Unavailable(
                 $"the command succeeded, but it is unknown whether that was recorded, so another host might run it again. {unavailable.Message}");
         }
     }
@@ -37,7 +37,7 @@ internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrenc
         {
             await jobs.CancelAsync(lease, number).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is LockUnavailableException or FailedException)
+        catch (Exception failure) when (failure is LockUnavailableException or CommandException)
         {
             // The attempt remains counted, as after a crash.
         }

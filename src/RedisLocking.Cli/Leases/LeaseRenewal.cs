@@ -8,43 +8,43 @@ namespace RedisLocking.Cli.Leases;
 /// <summary>Renews a lease until the store reports that it's no longer valid, or has been unresponsive for so long that the command must stop.</summary>
 /// <remarks>
 /// All times are measured on this machine from before a request was sent, so the lease is valid at least as long in the store. A pending renewal is awaited
-/// until <see cref="LeaseTimes.Warning"/>, and a failed one is retried. After the command has been signaled to stop, which can't be undone, the lease is no
+/// until <see cref="LeaseTimes.TerminateAt"/>, and a failed one is retried. After the command has been signaled to stop, which can't be undone, the lease is no
 /// longer renewed.
 /// </remarks>
-internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, LeaseTimes times, TimeProvider clock)
+internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, LeaseTimes times, TimeProvider clock)
 {
     // Timers and timestamps are paused while the machine is suspended, so wake up regularly to check the wall clock.
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
 
-    private (long Timestamp, DateTimeOffset WallClock) _countedFrom = (grant.CountedFrom, clock.GetUtcNow() - clock.GetElapsedTime(grant.CountedFrom));
+    private (long Timestamp, DateTimeOffset WallClock) _ttlStart = (lease.TtlStart, clock.GetUtcNow() - clock.GetElapsedTime(lease.TtlStart));
 
     /// <summary>Renews the lease until it's lost or about to be lost. Returns null if canceled, because an exception would delay the release.</summary>
-    public async Task<LeaseLoss?> UntilLostAsync(CancellationToken cancellationToken)
+    public async Task<LeaseLoss?> RenewUntilLostAsync(CancellationToken cancellationToken)
     {
-        var next = times.Renewal;
-        var why = "no renewal succeeded";
+        var next = times.RenewAt;
+        var reason = "no renewal succeeded";
         while (true)
         {
-            var isDue = await ReachesAsync(next, cancellationToken).ConfigureAwait(false);
+            var isDue = await WaitUntilAsync(next, cancellationToken).ConfigureAwait(false);
             if (cancellationToken.IsCancellationRequested)
                 return null;
             if (!isDue)
-                return new LeaseLoss(why, times.End - Passed);
+                return new LeaseLoss(reason, times.KillAt - Elapsed);
 
-            var sending = (clock.GetTimestamp(), clock.GetUtcNow());
+            var sentAt = (clock.GetTimestamp(), clock.GetUtcNow());
             try
             {
                 if (await RenewInTimeAsync(cancellationToken).ConfigureAwait(false) is not { } renewed)
                     continue;
                 if (!renewed)
                     return new LeaseLoss("it was taken away, or its TTL has passed", times.Grace);
-                _countedFrom = sending;
-                next = times.Renewal;
+                _ttlStart = sentAt;
+                next = times.RenewAt;
             }
-            catch (Exception refused) when (refused is LockUnavailableException or FailedException)
+            catch (Exception exception) when (exception is LockUnavailableException or CommandException)
             {
-                why = refused.Message;
-                next = Passed + times.Pause;
+                reason = exception.Message;
+                next = Elapsed + times.RetryDelay;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -54,46 +54,46 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
     }
 
     /// <summary>Gets the time since the TTL was last set.</summary>
-    public TimeSpan Passed =>
-        TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_countedFrom.Timestamp).Ticks, (clock.GetUtcNow() - _countedFrom.WallClock).Ticks));
+    public TimeSpan Elapsed =>
+        TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_ttlStart.Timestamp).Ticks, (clock.GetUtcNow() - _ttlStart.WallClock).Ticks));
 
     /// <summary>
-    /// Waits until <see cref="Passed"/> reaches <paramref name="moment"/>. Returns false if canceled, or if the command must be stopped first.
+    /// Waits until <see cref="Elapsed"/> reaches <paramref name="dueTime"/>. Returns false if canceled, or if the command must be stopped first.
     /// </summary>
-    private async Task<bool> ReachesAsync(TimeSpan moment, CancellationToken cancellationToken)
+    private async Task<bool> WaitUntilAsync(TimeSpan dueTime, CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
-            var passed = Passed;
-            if (passed >= times.Warning)
+            var elapsed = Elapsed;
+            if (elapsed >= times.TerminateAt)
                 return false;
-            if (passed >= moment)
+            if (elapsed >= dueTime)
                 return true;
-            await Task.Delay(UpTo(moment, passed), clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(GetDelay(dueTime, elapsed), clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return false;
     }
 
-    private TimeSpan UpTo(TimeSpan moment, TimeSpan passed)
+    private TimeSpan GetDelay(TimeSpan dueTime, TimeSpan elapsed)
     {
-        var left = (moment < times.Warning ? moment : times.Warning) - passed;
+        var remaining = (dueTime < times.TerminateAt ? dueTime : times.TerminateAt) - elapsed;
 
         // Timers have a resolution of one millisecond. A delay that is rounded down to 0 would cause a busy loop.
-        return TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, LongestSleep.Ticks));
+        return TimeSpan.FromTicks(Math.Clamp(remaining.Ticks, TimeSpan.TicksPerMillisecond, MaxDelay.Ticks));
     }
 
     /// <summary>Renews the lease and returns whether it's still valid. Returns null if there is no reply before the command must be stopped.</summary>
     private async Task<bool?> RenewInTimeAsync(CancellationToken cancellationToken)
     {
-        var left = times.Warning - Passed;
-        if (left <= TimeSpan.Zero)
+        var remaining = times.TerminateAt - Elapsed;
+        if (remaining <= TimeSpan.Zero)
             return null;
 
-        var renewal = backend.RenewAsync(grant.Handle, cancellationToken);
+        var renewal = backend.RenewAsync(lease.Handle, cancellationToken);
         try
         {
-            return await renewal.WaitAsync(left, clock, cancellationToken).ConfigureAwait(false);
+            return await renewal.WaitAsync(remaining, clock, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

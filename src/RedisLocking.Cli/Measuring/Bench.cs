@@ -7,49 +7,49 @@ namespace RedisLocking.Cli.Measuring;
 /// Measures the operations that <c>run</c> uses: lease renewals, and handoffs of a lock between two connections. It measures latency instead of throughput,
 /// so only one operation runs at a time.
 /// </summary>
-internal sealed class Bench(ILockBackend one, ILockBackend other, TimeProvider clock)
+internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvider clock)
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(1);
-    private const int WarmUps = 20;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(1);
+    private const int WarmUpCount = 20;
 
     private readonly string _name = $"redislock bench {Guid.NewGuid():N}";
 
-    public async Task<Measurement> MeasureAsync(TimeSpan length, CancellationToken cancellationToken) => Measurement.Of(
-        await RoundTripsAsync(length / 2, cancellationToken).ConfigureAwait(false),
-        await HandOffsAsync(length / 2, cancellationToken).ConfigureAwait(false));
+    public async Task<Measurement> MeasureAsync(TimeSpan duration, CancellationToken cancellationToken) => Measurement.Create(
+        await MeasureRoundTripsAsync(duration / 2, cancellationToken).ConfigureAwait(false),
+        await MeasureHandoffsAsync(duration / 2, cancellationToken).ConfigureAwait(false));
 
-    private async Task<List<TimeSpan>> RoundTripsAsync(TimeSpan length, CancellationToken cancellationToken)
+    private async Task<List<TimeSpan>> MeasureRoundTripsAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
-        var grant = await AcquireAsync(one, cancellationToken).ConfigureAwait(false);
+        var lease = await AcquireAsync(first, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await RepeatAsync(length, async () =>
+            return await RepeatAsync(duration, async () =>
             {
                 var sent = clock.GetTimestamp();
-                if (!await one.RenewAsync(grant.Handle, cancellationToken).ConfigureAwait(false))
-                    throw Gone();
+                if (!await first.RenewAsync(lease.Handle, cancellationToken).ConfigureAwait(false))
+                    throw CreateLostException();
                 return clock.GetElapsedTime(sent);
             }).ConfigureAwait(false);
         }
         finally
         {
-            await one.ReleaseAsync(grant.Handle, CancellationToken.None).ConfigureAwait(false);
+            await first.ReleaseAsync(lease.Handle, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
-    private async Task<List<TimeSpan>> HandOffsAsync(TimeSpan length, CancellationToken cancellationToken)
+    private async Task<List<TimeSpan>> MeasureHandoffsAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
-        var holder = one;
-        var waiter = other;
+        var holder = first;
+        var waiter = second;
         var held = await AcquireAsync(holder, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await RepeatAsync(length, async () =>
+            return await RepeatAsync(duration, async () =>
             {
                 var waiting = AcquireAsync(waiter, cancellationToken);
                 while ((await holder.FindLockAsync(_name, cancellationToken).ConfigureAwait(false))?.Waiters is not > 0)
-                    await Task.Delay(Look, clock, cancellationToken).ConfigureAwait(false);
+                    await Task.Delay(PollInterval, clock, cancellationToken).ConfigureAwait(false);
 
                 var released = clock.GetTimestamp();
                 await holder.ReleaseAsync(held.Handle, CancellationToken.None).ConfigureAwait(false);
@@ -67,22 +67,22 @@ internal sealed class Bench(ILockBackend one, ILockBackend other, TimeProvider c
     /// <summary>
     /// Repeats a measurement for the given duration, at least once. The warm-up calls are discarded, because they include JIT compilation and connecting.
     /// </summary>
-    private async Task<List<TimeSpan>> RepeatAsync(TimeSpan length, Func<Task<TimeSpan>> measure)
+    private async Task<List<TimeSpan>> RepeatAsync(TimeSpan duration, Func<Task<TimeSpan>> measure)
     {
-        var began = clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         var times = new List<TimeSpan>();
-        for (var number = 0; number <= WarmUps || clock.GetElapsedTime(began) < length; number++)
+        for (var number = 0; number <= WarmUpCount || clock.GetElapsedTime(startedAt) < duration; number++)
         {
             var time = await measure().ConfigureAwait(false);
-            if (number >= WarmUps)
+            if (number >= WarmUpCount)
                 times.Add(time);
         }
         return times;
     }
 
-    private async Task<GrantedLease> AcquireAsync(ILockBackend backend, CancellationToken cancellationToken) =>
+    private async Task<AcquiredLease> AcquireAsync(ILockBackend backend, CancellationToken cancellationToken) =>
         await backend.AcquireAsync(new LockRequest(_name, Ttl, Ttl / 2, "redislock bench"), cancellationToken).ConfigureAwait(false)
-            ?? throw Gone();
+            ?? throw CreateLostException();
 
-    private static FailedException Gone() => FailedException.Lost("the lock of the benchmark was lost.");
+    private static CommandException CreateLostException() => CommandException.Lost("the lock of the benchmark was lost.");
 }

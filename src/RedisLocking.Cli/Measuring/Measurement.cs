@@ -13,28 +13,28 @@ internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, d
     private const int SlowRoundTrips = 30;
 
     // Common TTLs, in seconds. Below a second, the pauses of a busy machine matter more than the store's latency.
-    private static readonly double[] Steps = [1, 2, 5, 10, 30, 60, 300, 900, 3600];
+    private static readonly double[] CommonTtls = [1, 2, 5, 10, 30, 60, 300, 900, 3600];
 
-    public static Measurement Of(List<TimeSpan> roundTrips, List<TimeSpan> handOffs)
+    public static Measurement Create(List<TimeSpan> roundTrips, List<TimeSpan> handOffs)
     {
-        var roundTrip = Percentiles.Of(roundTrips);
-        return new(roundTrip, Percentiles.Of(handOffs), ShortestTtlOf(roundTrip.P99));
+        var roundTrip = Percentiles.From(roundTrips);
+        return new(roundTrip, Percentiles.From(handOffs), GetMinTtl(roundTrip.P99));
     }
 
     /// <summary>Gets the text for a terminal.</summary>
     [JsonIgnore]
     public string Text =>
         $"""
-        round trip  p50 {Rounded(RoundTrip.P50)}, p99 {Rounded(RoundTrip.P99)} ({RoundTrip.Count} renewals)
-        handoff     p50 {Rounded(HandOff.P50)}, p99 {Rounded(HandOff.P99)} ({HandOff.Count}, from one connection's release to the other's lease)
+        round trip  p50 {FormatSeconds(RoundTrip.P50)}, p99 {FormatSeconds(RoundTrip.P99)} ({RoundTrip.Count} renewals)
+        handoff     p50 {FormatSeconds(HandOff.P50)}, p99 {FormatSeconds(HandOff.P99)} ({HandOff.Count}, from one connection's release to the other's lease)
         TTL         {DurationText.Format(TimeSpan.FromSeconds(ShortestTtl))} or longer: thirty slow round trips fit into it, so some can fail.
                     The default of 30s suits most jobs. A shorter TTL releases the lock sooner after a crash, and loses it sooner in an outage.
                     In production, do not go below 3s, because one slow call can take 2s.
         """;
 
-    public static double ShortestTtlOf(double slowRoundTrip) => Steps.FirstOrDefault(step => step >= SlowRoundTrips * slowRoundTrip, Steps[^1]);
+    public static double GetMinTtl(double slowRoundTrip) => CommonTtls.FirstOrDefault(step => step >= SlowRoundTrips * slowRoundTrip, CommonTtls[^1]);
 
-    private static string Rounded(double seconds) => DurationText.Rounded(TimeSpan.FromSeconds(seconds));
+    private static string FormatSeconds(double seconds) => DurationText.Rounded(TimeSpan.FromSeconds(seconds));
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

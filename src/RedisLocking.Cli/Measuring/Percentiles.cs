@@ -5,15 +5,15 @@ internal sealed record Percentiles(int Count, double P50, double P99)
 {
     /// <summary>Sorts the durations and calculates their percentiles.</summary>
     /// <exception cref="InvalidOperationException">Nothing was measured.</exception>
-    public static Percentiles Of(List<TimeSpan> times)
+    public static Percentiles From(List<TimeSpan> times)
     {
         if (times.Count == 0)
             throw new InvalidOperationException("Nothing was measured.");
         times.Sort();
-        return new(times.Count, At(times, 0.5), At(times, 0.99));
+        return new(times.Count, GetPercentile(times, 0.5), GetPercentile(times, 0.99));
     }
 
     // Use the nearest-rank method, so that the result is always a measured value.
-    private static double At(List<TimeSpan> sorted, double part) =>
-        sorted[Math.Max((int)Math.Ceiling(part * sorted.Count), 1) - 1].TotalSeconds;
+    private static double GetPercentile(List<TimeSpan> sorted, double fraction) =>
+        sorted[Math.Max((int)Math.Ceiling(fraction * sorted.Count), 1) - 1].TotalSeconds;
 }

@@ -6,10 +6,10 @@ namespace RedisLocking.Cli.Output;
 /// </summary>
 internal static class ExitCodes
 {
-    public const int Done = 0;
+    public const int Success = 0;
 
     /// <summary><c>break</c>: the lock had no holder.</summary>
-    public const int NothingHeld = 1;
+    public const int NotHeld = 1;
 
     /// <summary>EX_USAGE: the command line is invalid.</summary>
     public const int Usage = 64;
@@ -27,18 +27,18 @@ internal static class ExitCodes
     public const int Lost = 76;
 
     /// <summary>EX_NOPERM: the API key for the lock service is missing, is invalid, or doesn't allow the operation.</summary>
-    public const int Refused = 77;
+    public const int AccessDenied = 77;
 
     /// <summary>EX_CONFIG: a check of <c>doctor</c> has failed.</summary>
-    public const int Unfit = 78;
+    public const int CheckFailed = 78;
 
     /// <summary><c>run --cron</c>: the occurrence has no attempts left.</summary>
-    public const int GivenUp = 79;
+    public const int AttemptsExhausted = 79;
 
     public const int NotExecutable = 126;
 
     public const int NotFound = 127;
 
     /// <summary>Returns the exit code of a process that was terminated by a signal.</summary>
-    public static int OfSignal(int signal) => 128 + signal;
+    public static int FromSignal(int signal) => 128 + signal;
 }

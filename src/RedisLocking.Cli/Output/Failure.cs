@@ -6,9 +6,9 @@ namespace RedisLocking.Cli.Output;
 internal sealed record Failure(string Error, string Message, int ExitCode)
 {
     /// <summary>Converts an exception to the error that redislock reports.</summary>
-    public static Failure Of(Exception exception) => exception switch
+    public static Failure From(Exception exception) => exception switch
     {
-        FailedException failed => new(failed.Code, failed.Message, failed.ExitCode),
+        CommandException failed => new(failed.Code, failed.Message, failed.ExitCode),
         LockUnavailableException { IsOtherKind: true } otherKind => new("other-kind", otherKind.Message, ExitCodes.Usage),
         LockUnavailableException unavailable => new("unavailable", unavailable.Message, ExitCodes.Unavailable),
         LockLostException lost => new("lost", lost.Message, ExitCodes.Lost),
@@ -18,7 +18,7 @@ internal sealed record Failure(string Error, string Message, int ExitCode)
 
     /// <summary>Gets the message on one line, even if Redis or the lock service sent multiple lines.</summary>
     [JsonIgnore]
-    public string Line => string.Join(' ', Message.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
+    public string SingleLineMessage => string.Join(' ', Message.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
 
     // The parameter name refers to the library's API, and doesn't appear on the command line.
     private static string WithoutParameter(ArgumentException argument)

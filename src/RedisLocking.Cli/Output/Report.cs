@@ -15,25 +15,25 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     public bool IsJson => json;
 
     /// <summary>Gets a value indicating whether the output is text on a terminal. Tables and colors are used only then.</summary>
-    public bool IsForPerson => !json && !Console.IsOutputRedirected;
+    public bool IsInteractive => !json && !Console.IsOutputRedirected;
 
     public TextWriter Output => output;
 
     /// <summary>Writes a result: the value as JSON, or the text.</summary>
-    public void Result<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Text(value, type) : text());
+    public void WriteResult<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Serialize(value, type) : text());
 
     /// <summary>
     /// Writes a JSON event to standard error, because the child process uses standard output. Without <c>--json</c>, the JSON code isn't even loaded,
     /// because loading it takes as long as a handoff between two machines.
     /// </summary>
-    public void Event<T>(T value, Func<JsonTypeInfo<T>> type)
+    public void WriteEvent<T>(T value, Func<JsonTypeInfo<T>> type)
     {
         if (json)
-            error.WriteLine(Text(value, type()));
+            error.WriteLine(Serialize(value, type()));
     }
 
     /// <summary>Writes a note to standard error. It's omitted with <c>--json</c>, where the results contain the same information.</summary>
-    public void Note(string text)
+    public void WriteNote(string text)
     {
         if (!json)
             error.WriteLine($"redislock: {text}");
@@ -43,11 +43,11 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     /// <returns>The exit code.</returns>
     public int Fail(Failure failure)
     {
-        error.WriteLine(json ? Text(failure, FailureJson.Default.Failure) : $"redislock: {failure.Line}");
+        error.WriteLine(json ? Serialize(failure, FailureJson.Default.Failure) : $"redislock: {failure.SingleLineMessage}");
         return failure.ExitCode;
     }
 
-    private static string Text<T>(T value, JsonTypeInfo<T> type)
+    private static string Serialize<T>(T value, JsonTypeInfo<T> type)
     {
         var bytes = new ArrayBufferWriter<byte>();
         // The output isn't embedded in HTML, so characters such as apostrophes don't need to be escaped.

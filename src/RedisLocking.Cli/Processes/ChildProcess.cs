@@ -22,19 +22,19 @@ internal sealed class ChildProcess
     public Task<int> Exited { get; }
 
     /// <summary>Gets a value indicating whether any process in the group is still running, such as a child that the command left behind.</summary>
-    public bool IsGroupAlive => Posix.Send(-Id, 0) == 0;
+    public bool IsGroupAlive => Posix.SendSignal(-Id, 0) == 0;
 
     /// <summary>Starts the command with the environment of redislock plus the given variables, and registers it with the watchdog.</summary>
-    /// <exception cref="FailedException">The command couldn't be started. The exit code is 126 or 127.</exception>
+    /// <exception cref="CommandException">The command couldn't be started. The exit code is 126 or 127.</exception>
     public static ChildProcess Start(CommandLine command, IReadOnlyDictionary<string, string> variables, Watchdog watchdog)
     {
-        var arguments = OriginalBytes.OfArguments(command.Arguments);
-        var environment = OriginalBytes.OfVariables(EnvironmentWith(variables));
-        using var spawn = new Spawn().WithDefault(Posix.Pipe);
+        var arguments = OriginalBytes.GetArguments(command.Arguments);
+        var environment = OriginalBytes.GetVariables(CreateEnvironment(variables));
+        using var spawn = new Spawn().WithDefaultAction(Posix.Pipe);
         var (pid, error, exited) = spawn.Start(command.Path, arguments, environment);
 
         // Run a script without a #! line in the shell, as execvp does.
-        if (error == Posix.NotAProgram)
+        if (error == Posix.ExecFormatError)
             (pid, error, exited) = spawn.Start("/bin/sh", [.. OriginalBytes.Encode(["sh", command.Path]), .. arguments.Skip(1)], environment);
         if (error == 0)
             watchdog.Guard(pid);
@@ -42,25 +42,25 @@ internal sealed class ChildProcess
         {
             0 => new ChildProcess(pid, exited),
             Posix.NoSuchFile =>
-                throw new FailedException(
+                throw new CommandException(
                     ExitCodes.NotFound, "not-found", $"'{command.Path}' could not be started: the file, or the interpreter in its first line, does not exist."),
             _ =>
-                throw new FailedException(
+                throw new CommandException(
                     ExitCodes.NotExecutable, "not-executable", $"'{command.Path}' could not be started: {Marshal.GetPInvokeErrorMessage(error)}."),
         };
     }
 
     /// <summary>Sends a signal to the process group. It has no effect if the group has exited, because its ID isn't reused that soon.</summary>
-    public void Signal(int signal) => _ = Posix.Send(-Id, signal);
+    public void Signal(int signal) => _ = Posix.SendSignal(-Id, signal);
 
     // This uses a loop, because the first LINQ query over structs would be JIT-compiled while other processes wait for the lock.
-    private static List<string> EnvironmentWith(IReadOnlyDictionary<string, string> variables)
+    private static List<string> CreateEnvironment(IReadOnlyDictionary<string, string> variables)
     {
         var environment = new List<string>();
-        foreach (DictionaryEntry one in Environment.GetEnvironmentVariables())
+        foreach (DictionaryEntry entry in Environment.GetEnvironmentVariables())
         {
-            if (!variables.ContainsKey((string)one.Key))
-                environment.Add($"{(string)one.Key}={(string?)one.Value}");
+            if (!variables.ContainsKey((string)entry.Key))
+                environment.Add($"{(string)entry.Key}={(string?)entry.Value}");
         }
 
         foreach (var name in variables.Keys)

@@ -9,34 +9,34 @@ namespace RedisLocking.Cli.Processes;
 [UnsupportedOSPlatform("windows")]
 internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
 {
-    private const string UsualPath = "/usr/local/bin:/usr/bin:/bin";
+    private const string DefaultPath = "/usr/local/bin:/usr/bin:/bin";
 
     /// <summary>Resolves the executable like a shell. Call it before the lock is acquired.</summary>
-    /// <exception cref="FailedException">The file does not exist (127) or is not executable (126).</exception>
-    public static CommandLine Find(IReadOnlyList<string> words)
+    /// <exception cref="CommandException">The file does not exist (127) or is not executable (126).</exception>
+    public static CommandLine Find(IReadOnlyList<string> arguments)
     {
-        var name = words[0];
-        var found = Candidates(name).Where(File.Exists).ToList();
+        var name = arguments[0];
+        var found = GetCandidatePaths(name).Where(File.Exists).ToList();
         if (found.Find(IsExecutable) is { } path)
-            return new CommandLine(path, words);
+            return new CommandLine(path, arguments);
         throw found.Count > 0 || Directory.Exists(name) ? NotExecutable(name) : NotFound(name);
     }
 
-    public static FailedException NotExecutable(string name) =>
+    public static CommandException NotExecutable(string name) =>
         new(ExitCodes.NotExecutable, "not-executable", $"'{name}' is not executable.");
 
-    public static FailedException NotFound(string name) =>
+    public static CommandException NotFound(string name) =>
         new(ExitCodes.NotFound, "not-found", $"command '{name}' was not found{(name.Contains('/', StringComparison.Ordinal) ? "" : " in PATH")}.");
 
-    private static IEnumerable<string> Candidates(string name)
+    private static IEnumerable<string> GetCandidatePaths(string name)
     {
         if (name.Length == 0)
             return [];
         if (name.Contains('/', StringComparison.Ordinal))
             return [name];
-        var directories = (Environment.GetEnvironmentVariable("PATH") ?? UsualPath).Split(':');
+        var directories = (Environment.GetEnvironmentVariable("PATH") ?? DefaultPath).Split(':');
         return directories.Select(directory => System.IO.Path.Combine(directory.Length == 0 ? "." : directory, name));
     }
 
-    private static bool IsExecutable(string path) => Posix.Access(path, Posix.MayExecute) == 0;
+    private static bool IsExecutable(string path) => Posix.Access(path, Posix.ExecuteAccess) == 0;
 }

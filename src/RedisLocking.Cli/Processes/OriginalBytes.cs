@@ -10,15 +10,15 @@ internal static class OriginalBytes
 {
     /// <summary>Returns the original bytes of the command's arguments.</summary>
     /// <param name="arguments">The arguments, which are the last arguments of redislock's command line.</param>
-    public static List<byte[]> OfArguments(IReadOnlyList<string> arguments)
+    public static List<byte[]> GetArguments(IReadOnlyList<string> arguments)
     {
         var bytes = Encode(arguments);
-        if (HasReplacement(arguments) && Read("/proc/self/cmdline") is { } own && own.Count >= arguments.Count)
+        if (HasReplacement(arguments) && Read("/proc/self/cmdline") is { } originals && originals.Count >= arguments.Count)
         {
             for (var index = 1; index <= arguments.Count; index++)
             {
-                if (HaveSameAscii(own[^index], bytes[^index]))
-                    bytes[^index] = own[^index];
+                if (HaveSameAscii(originals[^index], bytes[^index]))
+                    bytes[^index] = originals[^index];
             }
         }
 
@@ -27,16 +27,16 @@ internal static class OriginalBytes
 
     /// <summary>Returns the original bytes of environment variables.</summary>
     /// <param name="variables">The variables, in the format <c>NAME=value</c>.</param>
-    public static List<byte[]> OfVariables(IReadOnlyList<string> variables)
+    public static List<byte[]> GetVariables(IReadOnlyList<string> variables)
     {
         var bytes = Encode(variables);
-        if (HasReplacement(variables) && Read("/proc/self/environ") is { } own)
+        if (HasReplacement(variables) && Read("/proc/self/environ") is { } originals)
         {
             for (var index = 0; index < bytes.Count; index++)
             {
                 if (!variables[index].Contains('\uFFFD', StringComparison.Ordinal))
                     continue;
-                if (own.Find(entry => HaveSameAscii(entry, bytes[index])) is { } original)
+                if (originals.Find(entry => HaveSameAscii(entry, bytes[index])) is { } original)
                     bytes[index] = original;
             }
         }
@@ -44,12 +44,12 @@ internal static class OriginalBytes
         return bytes;
     }
 
-    public static List<byte[]> Encode(IReadOnlyList<string> texts) => [.. texts.Select(static text => Encoding.UTF8.GetBytes(text))];
+    public static List<byte[]> Encode(IReadOnlyList<string> values) => [.. values.Select(static text => Encoding.UTF8.GetBytes(text))];
 
-    private static bool HasReplacement(IReadOnlyList<string> texts) => texts.Any(static text => text.Contains('\uFFFD', StringComparison.Ordinal));
+    private static bool HasReplacement(IReadOnlyList<string> values) => values.Any(static text => text.Contains('\uFFFD', StringComparison.Ordinal));
 
     // Compare only the ASCII bytes, because decoders produce different numbers of replacement characters for invalid bytes.
-    private static bool HaveSameAscii(byte[] one, byte[] other) => one.Where(Ascii.IsValid).SequenceEqual(other.Where(Ascii.IsValid));
+    private static bool HaveSameAscii(byte[] left, byte[] right) => left.Where(Ascii.IsValid).SequenceEqual(right.Where(Ascii.IsValid));
 
     private static List<byte[]>? Read(string file)
     {

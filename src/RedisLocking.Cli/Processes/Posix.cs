@@ -11,8 +11,8 @@ namespace RedisLocking.Cli.Processes;
 internal static partial class Posix
 {
     public const int Hup = 1, Int = 2, Quit = 3, Kill = 9, Pipe = 13, Term = 15;
-    public const int NoSuchFile = 2, NotAProgram = 8, NoAccess = 13, Interrupted = 4;
-    public const int MayExecute = 1;
+    public const int NoSuchFile = 2, ExecFormatError = 8, NoAccess = 13, Interrupted = 4;
+    public const int ExecuteAccess = 1;
 
     public const short SetSignalDefaults = 4, SetSignalMask = 8;
 
@@ -52,16 +52,16 @@ internal static partial class Posix
     public static partial int ActionsOpen(nint actions, int to, string path, int flags, uint mode);
 
     [LibraryImport("libc", EntryPoint = "sigemptyset")]
-    public static partial int NoSignals(nint signals);
+    public static partial int EmptySignalSet(nint signals);
 
     [LibraryImport("libc", EntryPoint = "sigfillset")]
-    public static partial int AllSignals(nint signals);
+    public static partial int FillSignalSet(nint signals);
 
     [LibraryImport("libc", EntryPoint = "sigaddset")]
     public static partial int AddSignal(nint signals, int signal);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    public static partial int Send(int pid, int signal);
+    public static partial int SendSignal(int pid, int signal);
 
     [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
     public static partial int Wait(int pid, out int status, int options);

@@ -9,7 +9,7 @@ namespace RedisLocking.Cli.Processes;
 internal sealed class Signals : IDisposable
 {
     // Ctrl+Z would suspend redislock and its renewals, while the command continues to run in its separate session.
-    private static readonly PosixSignal[] Refused = [PosixSignal.SIGTSTP];
+    private static readonly PosixSignal[] Suppressed = [PosixSignal.SIGTSTP];
 
     private readonly List<PosixSignalRegistration> _registrations = [];
 
@@ -18,41 +18,41 @@ internal sealed class Signals : IDisposable
     }
 
     /// <summary>Gets the signals that terminate a program.</summary>
-    public static IReadOnlyList<int> Ending { get; } = [Posix.Int, Posix.Term, Posix.Hup, Posix.Quit];
+    public static IReadOnlyList<int> Terminating { get; } = [Posix.Int, Posix.Term, Posix.Hup, Posix.Quit];
 
     /// <summary>Gets the terminating signals and the two user-defined signals.</summary>
-    public static IReadOnlyList<int> Forwarded { get; } = [.. Ending, Posix.Usr1, Posix.Usr2];
+    public static IReadOnlyList<int> Forwarded { get; } = [.. Terminating, Posix.Usr1, Posix.Usr2];
 
     /// <summary>Handles signals until the result is disposed. A signal that was ignored at startup, as with <c>nohup</c>, remains ignored.</summary>
     public static Signals Listen(IEnumerable<int> signals, Action<int> received)
     {
-        var ignored = Ignored();
-        var listening = new Signals();
+        var ignored = GetIgnored();
+        var listener = new Signals();
         foreach (var signal in signals.Where(signal => !ignored.Contains(signal)))
         {
-            listening._registrations.Add(PosixSignalRegistration.Create((PosixSignal)signal, context =>
+            listener._registrations.Add(PosixSignalRegistration.Create((PosixSignal)signal, context =>
             {
                 context.Cancel = true;
                 received(signal);
             }));
         }
-        foreach (var signal in Refused)
-            listening._registrations.Add(PosixSignalRegistration.Create(signal, context => context.Cancel = true));
-        return listening;
+        foreach (var signal in Suppressed)
+            listener._registrations.Add(PosixSignalRegistration.Create(signal, context => context.Cancel = true));
+        return listener;
     }
 
-    public void Dispose() => _registrations.ForEach(one => one.Dispose());
+    public void Dispose() => _registrations.ForEach(registration => registration.Dispose());
 
     // In the SigIgn mask, bit n - 1 represents signal n. Only Linux provides the mask.
-    private static HashSet<int> Ignored()
+    private static HashSet<int> GetIgnored()
     {
-        const string line = "SigIgn:";
+        const string prefix = "SigIgn:";
         if (!OperatingSystem.IsLinux())
             return [];
-        var text = File.ReadLines("/proc/self/status").FirstOrDefault(candidate => candidate.StartsWith(line, StringComparison.Ordinal));
+        var text = File.ReadLines("/proc/self/status").FirstOrDefault(candidate => candidate.StartsWith(prefix, StringComparison.Ordinal));
         if (text is null)
             return [];
-        var mask = ulong.Parse(text.AsSpan(line.Length).Trim(), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+        var mask = ulong.Parse(text.AsSpan(prefix.Length).Trim(), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         return [.. Enumerable.Range(1, 64).Where(signal => (mask & (1UL << (signal - 1))) != 0)];
     }
 }

@@ -15,24 +15,24 @@ internal sealed class Spawn : IDisposable
     private const int StructSize = 1024;
     private const int WriteOnly = 1;
 
-    private readonly nint _attributes = Zeroed();
-    private readonly nint _actions = Zeroed();
-    private readonly nint _signals = Zeroed();
-    private readonly List<nint> _texts = [];
+    private readonly nint _attributes = AllocateStruct();
+    private readonly nint _actions = AllocateStruct();
+    private readonly nint _signals = AllocateStruct();
+    private readonly List<nint> _strings = [];
     private short _flags = Posix.SetSession;
 
     public Spawn()
     {
-        Check(Posix.AttributesInit(_attributes));
-        Check(Posix.ActionsInit(_actions));
+        ThrowIfError(Posix.AttributesInit(_attributes));
+        ThrowIfError(Posix.ActionsInit(_actions));
     }
 
     /// <summary>Restores the default action of a signal. .NET ignores SIGPIPE, and if the program inherited that, <c>yes | head</c> would never exit.</summary>
-    public Spawn WithDefault(int signal)
+    public Spawn WithDefaultAction(int signal)
     {
-        Check(Posix.NoSignals(_signals));
-        Check(Posix.AddSignal(_signals, signal));
-        Check(Posix.AttributesSetSignalDefaults(_attributes, _signals));
+        ThrowIfError(Posix.EmptySignalSet(_signals));
+        ThrowIfError(Posix.AddSignal(_signals, signal));
+        ThrowIfError(Posix.AttributesSetSignalDefaults(_attributes, _signals));
         _flags |= Posix.SetSignalDefaults;
         return this;
     }
@@ -40,8 +40,8 @@ internal sealed class Spawn : IDisposable
     /// <summary>Blocks all signals for the program except SIGKILL.</summary>
     public Spawn WithAllSignalsBlocked()
     {
-        Check(Posix.AllSignals(_signals));
-        Check(Posix.AttributesSetSignalMask(_attributes, _signals));
+        ThrowIfError(Posix.FillSignalSet(_signals));
+        ThrowIfError(Posix.AttributesSetSignalMask(_attributes, _signals));
         _flags |= Posix.SetSignalMask;
         return this;
     }
@@ -49,9 +49,9 @@ internal sealed class Spawn : IDisposable
     /// <summary>Redirects the standard input of the program to the given handle, and discards its output.</summary>
     public Spawn WithInput(SafeHandle input)
     {
-        Check(Posix.ActionsDuplicate(_actions, input, 0));
-        Check(Posix.ActionsOpen(_actions, 1, "/dev/null", WriteOnly, 0));
-        Check(Posix.ActionsOpen(_actions, 2, "/dev/null", WriteOnly, 0));
+        ThrowIfError(Posix.ActionsDuplicate(_actions, input, 0));
+        ThrowIfError(Posix.ActionsOpen(_actions, 1, "/dev/null", WriteOnly, 0));
+        ThrowIfError(Posix.ActionsOpen(_actions, 2, "/dev/null", WriteOnly, 0));
         return this;
     }
 
@@ -59,12 +59,12 @@ internal sealed class Spawn : IDisposable
     /// <returns>The ID of the process and its group, an errno or 0, and a task for the exit code.</returns>
     public (int Pid, int Error, Task<int> Exited) Start(string path, List<byte[]> arguments, List<byte[]> environment)
     {
-        Check(Posix.AttributesSetFlags(_attributes, _flags));
-        var words = ToTexts(arguments);
-        var variables = ToTexts(environment);
-        return Children.Start(() =>
+        ThrowIfError(Posix.AttributesSetFlags(_attributes, _flags));
+        var argv = ToNativeStrings(arguments);
+        var envp = ToNativeStrings(environment);
+        return ChildReaper.Start(() =>
         {
-            var error = Posix.Spawn(out var pid, path, _actions, _attributes, words, variables);
+            var error = Posix.Spawn(out var pid, path, _actions, _attributes, argv, envp);
             return (pid, error);
         });
     }
@@ -76,27 +76,27 @@ internal sealed class Spawn : IDisposable
         NativeMemory.Free((void*)_attributes);
         NativeMemory.Free((void*)_actions);
         NativeMemory.Free((void*)_signals);
-        foreach (var text in _texts)
-            NativeMemory.Free((void*)text);
+        foreach (var pointer in _strings)
+            NativeMemory.Free((void*)pointer);
     }
 
     // Creates a C string array: each string is null-terminated, and the array ends with a null pointer.
-    private unsafe nint[] ToTexts(List<byte[]> texts)
+    private unsafe nint[] ToNativeStrings(List<byte[]> strings)
     {
-        var pointers = new nint[texts.Count + 1];
-        for (var index = 0; index < texts.Count; index++)
+        var pointers = new nint[strings.Count + 1];
+        for (var index = 0; index < strings.Count; index++)
         {
-            pointers[index] = (nint)NativeMemory.AllocZeroed((nuint)texts[index].Length + 1);
-            _texts.Add(pointers[index]);
-            Marshal.Copy(texts[index], 0, pointers[index], texts[index].Length);
+            pointers[index] = (nint)NativeMemory.AllocZeroed((nuint)strings[index].Length + 1);
+            _strings.Add(pointers[index]);
+            Marshal.Copy(strings[index], 0, pointers[index], strings[index].Length);
         }
 
         return pointers;
     }
 
-    private static unsafe nint Zeroed() => (nint)NativeMemory.AllocZeroed(StructSize);
+    private static unsafe nint AllocateStruct() => (nint)NativeMemory.AllocZeroed(StructSize);
 
-    private static void Check(int error)
+    private static void ThrowIfError(int error)
     {
         if (error != 0)
             throw new Win32Exception(error);

@@ -21,7 +21,7 @@ internal sealed class Watchdog : IDisposable
     private const string Script = "read -r ready && read -r group && { read -r ended || kill -s KILL -- \"-$group\"; }";
 
     private readonly AnonymousPipeServerStream _pipe;
-    private bool _guards;
+    private bool _isGuarding;
 
     private Watchdog(AnonymousPipeServerStream pipe) => _pipe = pipe;
 
@@ -35,7 +35,7 @@ internal sealed class Watchdog : IDisposable
         {
             // The first write triggers JIT compilation, so that the time-critical write in Guard is fast.
             var watchdog = new Watchdog(pipe);
-            watchdog.Say("ready");
+            watchdog.WriteLine("ready");
             return watchdog;
         }
         pipe.Dispose();
@@ -46,19 +46,19 @@ internal sealed class Watchdog : IDisposable
     /// <summary>Ensures that the given process group doesn't outlive redislock.</summary>
     public void Guard(int group)
     {
-        Say(group.ToString(CultureInfo.InvariantCulture));
-        _guards = true;
+        WriteLine(group.ToString(CultureInfo.InvariantCulture));
+        _isGuarding = true;
     }
 
     /// <summary>Stops the watchdog after the command has exited or failed to start. Background processes that the command left continue to run.</summary>
     public void Dispose()
     {
-        if (_guards)
-            Say("ended");
+        if (_isGuarding)
+            WriteLine("ended");
         _pipe.Dispose();
     }
 
-    private void Say(string line)
+    private void WriteLine(string line)
     {
         try
         {

@@ -11,7 +11,7 @@ namespace RedisLocking.Cli.Running;
 internal sealed class CommandSignals : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _toldToEnd = new();
+    private readonly CancellationTokenSource _stopRequested = new();
     private ChildProcess? _child;
     private bool _interrupted;
 
@@ -19,17 +19,17 @@ internal sealed class CommandSignals : IDisposable
     /// Gets a cancellation token for the first terminating signal. SIGHUP doesn't cancel it while a command runs, because many programs reload their
     /// settings on it.
     /// </summary>
-    public CancellationToken ToldToEnd => _toldToEnd.Token;
+    public CancellationToken StopRequested => _stopRequested.Token;
 
-    /// <summary>Gets the signal that canceled <see cref="ToldToEnd"/>, or null if there was none.</summary>
-    public int? First { get; private set; }
+    /// <summary>Gets the signal that canceled <see cref="StopRequested"/>, or null if there was none.</summary>
+    public int? StopSignal { get; private set; }
 
     /// <summary>Starts the command. Returns null if a terminating signal has already arrived.</summary>
-    public ChildProcess? Begin(Func<ChildProcess> start)
+    public ChildProcess? StartChild(Func<ChildProcess> start)
     {
         lock (_gate)
         {
-            if (First is not null)
+            if (StopSignal is not null)
                 return null;
             _child = start();
             return _child;
@@ -37,7 +37,7 @@ internal sealed class CommandSignals : IDisposable
     }
 
     /// <summary>Stops forwarding signals after the command has exited, because its process ID can be reused.</summary>
-    public void End()
+    public void OnChildExited()
     {
         lock (_gate)
             _child = null;
@@ -49,15 +49,15 @@ internal sealed class CommandSignals : IDisposable
         {
             if (_child is { } child)
                 Forward(child, signal);
-            if (Signals.Ending.Contains(signal) && (_child is null || signal != Posix.Hup))
-                First ??= signal;
+            if (Signals.Terminating.Contains(signal) && (_child is null || signal != Posix.Hup))
+                StopSignal ??= signal;
         }
 
-        if (First is not null)
-            _toldToEnd.Cancel();
+        if (StopSignal is not null)
+            _stopRequested.Cancel();
     }
 
-    public void Dispose() => _toldToEnd.Dispose();
+    public void Dispose() => _stopRequested.Dispose();
 
     private void Forward(ChildProcess child, int signal)
     {

@@ -17,7 +17,7 @@ namespace RedisLocking.Cli.Running;
 [UnsupportedOSPlatform("windows")]
 internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool once, Report report, TimeProvider clock) : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly CommandSignals _signals = new();
 
@@ -27,27 +27,27 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {
-        using var listening = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
+        using var listener = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
         while (await CampaignAsync(leased).ConfigureAwait(false) is { } leadership)
         {
-            var end = await leased.HoldAsync(leadership).ConfigureAwait(false);
-            if (end.Lost is null)
-                return end.ExitCode;
+            var result = await leased.RunAsync(leadership).ConfigureAwait(false);
+            if (result.Lost is null)
+                return result.ExitCode;
             if (once)
-                throw end.Lost;
-            if (_signals.First is null)
-                report.Note($"{end.Lost.Message} redislock is a candidate again.");
+                throw result.Lost;
+            if (_signals.StopSignal is null)
+                report.WriteNote($"{result.Lost.Message} redislock is a candidate again.");
         }
 
-        return ExitCodes.OfSignal(_signals.First!.Value);
+        return ExitCodes.FromSignal(_signals.StopSignal!.Value);
     }
 
     /// <summary>Waits for the leadership. Returns null if a terminating signal arrives.</summary>
-    private async Task<GrantedLease?> CampaignAsync(LeasedCommand leased)
+    private async Task<AcquiredLease?> CampaignAsync(LeasedCommand leased)
     {
-        var told = false;
-        while (_signals.First is null)
+        var hasReported = false;
+        while (_signals.StopSignal is null)
         {
             try
             {
@@ -55,20 +55,20 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
                     return leadership;
                 continue;
             }
-            catch (Exception failure) when (!once && MayPass(failure))
+            catch (Exception failure) when (!once && IsTransient(failure))
             {
-                if (!told)
-                    report.Note($"{failure.Message} Retrying.");
-                told = true;
+                if (!hasReported)
+                    report.WriteNote($"{failure.Message} Retrying.");
+                hasReported = true;
             }
 
-            await Task.Delay(Pause, clock, _signals.ToldToEnd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, clock, _signals.StopRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return null;
     }
 
     /// <summary>Returns whether a retry can succeed: the store didn't respond, or the leadership was lost before it could be used.</summary>
-    private static bool MayPass(Exception failure) =>
-        failure is LockUnavailableException or LockLostException or FailedException { ExitCode: ExitCodes.Lost };
+    private static bool IsTransient(Exception failure) =>
+        failure is LockUnavailableException or LockLostException or CommandException { ExitCode: ExitCodes.Lost };
 }

@@ -17,12 +17,12 @@ internal sealed class ExclusiveRun(ILockBackend backend, RunRequest request, Rep
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {
-        using var listening = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
+        using var listener = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
-        if (await leased.AcquireAsync().ConfigureAwait(false) is not { } grant)
-            return _signals.First is { } signal ? ExitCodes.OfSignal(signal) : throw Conflicts.Of(request.Lock);
+        if (await leased.AcquireAsync().ConfigureAwait(false) is not { } lease)
+            return _signals.StopSignal is { } signal ? ExitCodes.FromSignal(signal) : throw Conflicts.CreateException(request.Lock);
 
-        var end = await leased.HoldAsync(grant).ConfigureAwait(false);
-        return end.Lost is null ? end.ExitCode : throw end.Lost;
+        var result = await leased.RunAsync(lease).ConfigureAwait(false);
+        return result.Lost is null ? result.ExitCode : throw result.Lost;
     }
 }

@@ -21,144 +21,144 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     public void Dispose() => _watchdog?.Dispose();
 
     /// <summary>Acquires the lock. Returns null if another caller held it for the entire wait, or if a terminating signal arrived.</summary>
-    public async Task<GrantedLease?> AcquireAsync()
+    public async Task<AcquiredLease?> AcquireAsync()
     {
-        var asked = clock.GetTimestamp();
+        var requestedAt = clock.GetTimestamp();
         try
         {
-            var acquiring = backend.AcquireAsync(request.Lock, signals.ToldToEnd);
+            var acquiring = backend.AcquireAsync(request.Lock, signals.StopRequested);
 
             // Start the watchdog while the request is in flight. After the acquisition, that time would delay the other waiters.
             _watchdog ??= Watchdog.Start();
-            if (await acquiring.ConfigureAwait(false) is not { } grant)
+            if (await acquiring.ConfigureAwait(false) is not { } lease)
                 return null;
-            var waited = clock.GetElapsedTime(asked).TotalSeconds;
-            report.Event(new RunEvent("acquired", grant.Name.Value, grant.Token, Waited: waited), static () => RunJson.Default.RunEvent);
-            return grant;
+            var waited = clock.GetElapsedTime(requestedAt).TotalSeconds;
+            report.WriteEvent(new RunEvent("acquired", lease.Name.Value, lease.Token, Waited: waited), static () => RunJson.Default.RunEvent);
+            return lease;
         }
-        catch (OperationCanceledException) when (signals.First is not null)
+        catch (OperationCanceledException) when (signals.StopSignal is not null)
         {
             return null;
         }
     }
 
     /// <summary>Runs the command while the lease is renewed, and releases the lock.</summary>
-    /// <param name="grant">The lease.</param>
+    /// <param name="lease">The lease.</param>
     /// <param name="attempt">The job attempt, whose result is recorded before the release.</param>
-    /// <exception cref="FailedException">The command couldn't be started, or the lease turns out to have been lost before the command exited.</exception>
-    public async Task<CommandEnd> HoldAsync(GrantedLease grant, JobAttempt? attempt = null)
+    /// <exception cref="CommandException">The command couldn't be started, or the lease turns out to have been lost before the command exited.</exception>
+    public async Task<RunResult> RunAsync(AcquiredLease lease, JobAttempt? attempt = null)
     {
         using var watchdog = _watchdog ?? Watchdog.Start();
         _watchdog = null;
-        var renewal = new LeaseRenewal(backend, grant, request.Times, clock);
-        if (renewal.Passed >= request.Times.Warning)
+        var renewal = new LeaseRenewal(backend, lease, request.Times, clock);
+        if (renewal.Elapsed >= request.Times.TerminateAt)
         {
-            await GiveBackAsync(grant, attempt).ConfigureAwait(false);
-            var message = $"{request.Lock.Held} was about to expire before the command could start, so it was not started.";
-            return new CommandEnd(ExitCodes.Lost, FailedException.Lost(message));
+            await AbandonAsync(lease, attempt).ConfigureAwait(false);
+            var message = $"{request.Lock.LeaseDescription} was about to expire before the command could start, so it was not started.";
+            return new RunResult(ExitCodes.Lost, CommandException.Lost(message));
         }
 
-        if (await StartAsync(grant, attempt, watchdog).ConfigureAwait(false) is not { } child)
-            return new CommandEnd(ExitCodes.OfSignal(signals.First!.Value));
+        if (await StartAsync(lease, attempt, watchdog).ConfigureAwait(false) is not { } child)
+            return new RunResult(ExitCodes.FromSignal(signals.StopSignal!.Value));
 
-        if (await UntilLostAsync(renewal, child).ConfigureAwait(false) is { } loss)
-            return await EndAsync(grant, child, loss).ConfigureAwait(false);
+        if (await RenewWhileRunningAsync(renewal, child).ConfigureAwait(false) is { } loss)
+            return await StopAsync(lease, child, loss).ConfigureAwait(false);
 
         // If this process was paused, it can observe the exit of the command before the timer of the lease fires.
-        var endedInTime = renewal.Passed < request.Times.Ttl;
+        var exitedInTime = renewal.Elapsed < request.Times.Ttl;
         var exitCode = await child.Exited.ConfigureAwait(false);
-        signals.End();
-        report.Event(new RunEvent("ended", grant.Name.Value, grant.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
+        signals.OnChildExited();
+        report.WriteEvent(new RunEvent("ended", lease.Name.Value, lease.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
 
         // A command that was signaled to stop can leave its work unfinished and still exit with 0.
-        if (attempt is not null && exitCode == 0 && signals.First is { } signal)
-            exitCode = ExitCodes.OfSignal(signal);
-        var wasHeld = await FinishAsync(grant, attempt, exitCode).ConfigureAwait(false);
-        if (wasHeld ?? endedInTime)
-            return new CommandEnd(exitCode);
-        throw FailedException.Lost(
-            $"{request.Lock.Held} was lost before the command exited with {exitCode.ToString(CultureInfo.InvariantCulture)}. "
+        if (attempt is not null && exitCode == 0 && signals.StopSignal is { } signal)
+            exitCode = ExitCodes.FromSignal(signal);
+        var wasHeld = await FinishAsync(lease, attempt, exitCode).ConfigureAwait(false);
+        if (wasHeld ?? exitedInTime)
+            return new RunResult(exitCode);
+        throw CommandException.Lost(
+            $"{request.Lock.LeaseDescription} was lost before the command exited with {exitCode.ToString(CultureInfo.InvariantCulture)}. "
             + "Another caller might have held it in the meantime.");
     }
 
     /// <summary>Releases the lease. Returns false if it was no longer valid, or null if the store didn't respond.</summary>
-    public async Task<bool?> ReleaseAsync(GrantedLease grant)
+    public async Task<bool?> ReleaseAsync(AcquiredLease lease)
     {
         try
         {
-            return await backend.ReleaseAsync(grant.Handle, CancellationToken.None).ConfigureAwait(false);
+            return await backend.ReleaseAsync(lease.Handle, CancellationToken.None).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable)
         {
-            report.Note($"{unavailable.Message} The lock is free after its TTL at the latest.");
+            report.WriteNote($"{unavailable.Message} The lock is free after its TTL at the latest.");
             return null;
         }
     }
 
     /// <summary>Starts the command. If it isn't started, releases the lease. Returns null if a terminating signal arrived first.</summary>
-    private async Task<ChildProcess?> StartAsync(GrantedLease grant, JobAttempt? attempt, Watchdog watchdog)
+    private async Task<ChildProcess?> StartAsync(AcquiredLease lease, JobAttempt? attempt, Watchdog watchdog)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["REDISLOCK_TOKEN"] = grant.Token.ToString(CultureInfo.InvariantCulture),
-            ["REDISLOCK_KEY"] = grant.Name.Value,
+            ["REDISLOCK_TOKEN"] = lease.Token.ToString(CultureInfo.InvariantCulture),
+            ["REDISLOCK_KEY"] = lease.Name.Value,
         };
         attempt?.AddVariables(variables);
         ChildProcess? child = null;
         try
         {
-            child = signals.Begin(() => ChildProcess.Start(request.Command, variables, watchdog));
+            child = signals.StartChild(() => ChildProcess.Start(request.Command, variables, watchdog));
             return child;
         }
         finally
         {
             if (child is null)
-                await GiveBackAsync(grant, attempt).ConfigureAwait(false);
+                await AbandonAsync(lease, attempt).ConfigureAwait(false);
         }
     }
 
     /// <summary>Releases the lock after the command has exited. Returns whether the lease was still valid, or null if the store didn't respond.</summary>
-    private async Task<bool?> FinishAsync(GrantedLease grant, JobAttempt? attempt, int exitCode)
+    private async Task<bool?> FinishAsync(AcquiredLease lease, JobAttempt? attempt, int exitCode)
     {
         if (attempt is null || exitCode != 0)
-            return await (signals.First is null ? ReleaseAsync(grant) : GiveBackAsync(grant, attempt)).ConfigureAwait(false);
+            return await (signals.StopSignal is null ? ReleaseAsync(lease) : AbandonAsync(lease, attempt)).ConfigureAwait(false);
 
         // The store records the completion only under a valid lease, so the result of the release isn't needed.
         var isRecorded = await attempt.CompleteAsync().ConfigureAwait(false);
-        await ReleaseAsync(grant).ConfigureAwait(false);
+        await ReleaseAsync(lease).ConfigureAwait(false);
         return isRecorded;
     }
 
     /// <summary>Cancels the attempt and releases the lock, for a command that wasn't started or was signaled to stop.</summary>
-    private async Task<bool?> GiveBackAsync(GrantedLease grant, JobAttempt? attempt)
+    private async Task<bool?> AbandonAsync(AcquiredLease lease, JobAttempt? attempt)
     {
         if (attempt is not null)
             await attempt.CancelAsync().ConfigureAwait(false);
-        return await ReleaseAsync(grant).ConfigureAwait(false);
+        return await ReleaseAsync(lease).ConfigureAwait(false);
     }
 
     /// <summary>Renews the lease while the command runs. Returns the loss, or null if the command exited first.</summary>
-    private static async Task<LeaseLoss?> UntilLostAsync(LeaseRenewal renewal, ChildProcess child)
+    private static async Task<LeaseLoss?> RenewWhileRunningAsync(LeaseRenewal renewal, ChildProcess child)
     {
-        using var over = new CancellationTokenSource();
-        var lost = renewal.UntilLostAsync(over.Token);
+        using var cancellation = new CancellationTokenSource();
+        var lost = renewal.RenewUntilLostAsync(cancellation.Token);
         var first = await Task.WhenAny(child.Exited, lost).ConfigureAwait(false);
         if (first == lost)
             return await lost.ConfigureAwait(false);
-        await over.CancelAsync().ConfigureAwait(false);
+        await cancellation.CancelAsync().ConfigureAwait(false);
         await ((Task)lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;
     }
 
-    private async Task<CommandEnd> EndAsync(GrantedLease grant, ChildProcess child, LeaseLoss loss)
+    private async Task<RunResult> StopAsync(AcquiredLease lease, ChildProcess child, LeaseLoss loss)
     {
-        report.Event(new RunEvent("lost", grant.Name.Value, grant.Token, Why: loss.Why), static () => RunJson.Default.RunEvent);
-        report.Note($"{request.Lock.Held} is lost: {loss.Why}. Stopping the command.");
-        var killed = !await GroupEnd.EndAsync(child, loss.Left, clock).ConfigureAwait(false);
+        report.WriteEvent(new RunEvent("lost", lease.Name.Value, lease.Token, Why: loss.Reason), static () => RunJson.Default.RunEvent);
+        report.WriteNote($"{request.Lock.LeaseDescription} is lost: {loss.Reason}. Stopping the command.");
+        var killed = !await ProcessGroup.TerminateAsync(child, loss.Remaining, clock).ConfigureAwait(false);
         var exitCode = await child.Exited.ConfigureAwait(false);
-        signals.End();
+        signals.OnChildExited();
         var outcome = killed ? "was killed because it did not exit in time" : "exited";
-        var message = $"{request.Lock.Held} was lost, and the command {outcome} ({exitCode.ToString(CultureInfo.InvariantCulture)}).";
-        return new CommandEnd(exitCode, FailedException.Lost(message));
+        var message = $"{request.Lock.LeaseDescription} was lost, and the command {outcome} ({exitCode.ToString(CultureInfo.InvariantCulture)}).";
+        return new RunResult(exitCode, CommandException.Lost(message));
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     /// How long the first read is retried. All hosts start at the same time, so a short outage would otherwise lose the occurrence. A longer failure can
     /// indicate a wrong address.
     /// </summary>
-    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxInitialOutage = TimeSpan.FromMinutes(10);
 
     private readonly CommandSignals _signals = new();
 
@@ -37,31 +37,31 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {
-        using var listening = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
+        using var listener = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
         var status = await TryReadAsync().ConfigureAwait(false);
         if (status is not null)
         {
             // A late host must not wait for the run of a later occurrence.
-            if (status.OutcomeOf(Due) is { } settled)
+            if (status.GetFinalOutcome(Due) is { } settled)
                 return Skip(settled, status);
-            await UntilDueAsync(status.Now).ConfigureAwait(false);
+            await WaitUntilDueAsync(status.Now).ConfigureAwait(false);
         }
 
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
-        var patience = status is null ? TimeSpan.Zero : Wait;
-        var grant = _signals.First is null ? await RepeatAsync(leased.AcquireAsync, patience).ConfigureAwait(false) : null;
-        if (grant is null)
-            return _signals.First is { } signal ? ExitCodes.OfSignal(signal) : await AfterWaitAsync().ConfigureAwait(false);
+        var retryTimeout = status is null ? TimeSpan.Zero : Wait;
+        var lease = _signals.StopSignal is null ? await RetryAsync(leased.AcquireAsync, retryTimeout).ConfigureAwait(false) : null;
+        if (lease is null)
+            return _signals.StopSignal is { } signal ? ExitCodes.FromSignal(signal) : await HandleNotRunAsync().ConfigureAwait(false);
 
         status = await TryReadLastAttemptAsync().ConfigureAwait(false);
-        var start = await BeginAsync(leased, grant).ConfigureAwait(false);
-        if (start.Refusal is { } refusal)
-            return refusal == JobOutcome.Superseded ? await AfterWaitAsync().ConfigureAwait(false) : Skip(refusal, status);
+        var start = await BeginAsync(leased, lease).ConfigureAwait(false);
+        if (start.Rejection is { } rejection)
+            return rejection == JobOutcome.Superseded ? await HandleNotRunAsync().ConfigureAwait(false) : Skip(rejection, status);
         if (JobClash.Find(Name, job, status) is { } clash)
-            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {clash.Sentence}");
+            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {clash.Message}");
 
-        var end = await leased.HoldAsync(grant, new JobAttempt(backend.Jobs, grant, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
-        return end.Lost is null ? end.ExitCode : throw end.Lost;
+        var result = await leased.RunAsync(lease, new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
+        return result.Lost is null ? result.ExitCode : throw result.Lost;
     }
 
     /// <summary>
@@ -71,7 +71,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     {
         try
         {
-            return await RepeatAsync(() => backend.Jobs.ReadAsync(Name, CancellationToken.None), Durations.Min(Wait, LongestRestart)).ConfigureAwait(false);
+            return await RetryAsync(() => backend.Jobs.ReadAsync(Name, CancellationToken.None), Durations.Min(Wait, MaxInitialOutage)).ConfigureAwait(false);
         }
         catch (LockUnavailableException)
         {
@@ -86,7 +86,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         {
             return await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is LockUnavailableException or FailedException)
+        catch (Exception failure) when (failure is LockUnavailableException or CommandException)
         {
             return null;
         }
@@ -95,76 +95,76 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     /// <summary>
     /// Waits until the occurrence is due by the store's clock. A host whose clock is ahead would otherwise supersede an occurrence that isn't due yet.
     /// </summary>
-    private async Task UntilDueAsync(DateTimeOffset now)
+    private async Task WaitUntilDueAsync(DateTimeOffset now)
     {
-        if (Due - now > Occurrences.MostAhead)
-            throw Occurrences.TooFarAhead(Due, Name, now);
+        if (Due - now > Occurrences.MaxAhead)
+            throw Occurrences.CreateTooFarAheadException(Due, Name, now);
         if (Due > now)
-            await Task.Delay(Due - now, clock, _signals.ToldToEnd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Due - now, clock, _signals.StopRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Starts an attempt, and retries during a short outage. Releases the lock if no attempt is started.</summary>
-    private async Task<JobStart> BeginAsync(LeasedCommand leased, GrantedLease grant)
+    private async Task<JobStart> BeginAsync(LeasedCommand leased, AcquiredLease lease)
     {
         JobStart start = default;
         try
         {
-            start = await RepeatAsync(() => backend.Jobs.BeginAsync(grant, Due, job.MaxAttempts, job.Scheduler), request.Times.Warning).ConfigureAwait(false);
+            start = await RetryAsync(() => backend.Jobs.BeginAsync(lease, Due, job.MaxAttempts, job.Scheduler), request.Times.TerminateAt).ConfigureAwait(false);
             return start;
         }
         finally
         {
             if (start.Attempt == 0)
-                await leased.ReleaseAsync(grant).ConfigureAwait(false);
+                await leased.ReleaseAsync(lease).ConfigureAwait(false);
         }
     }
 
-    private Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience) => JobStep.RepeatAsync(step, patience, clock, _signals.ToldToEnd);
+    private Task<T> RetryAsync<T>(Func<Task<T>> step, TimeSpan retryTimeout) => JobStep.RetryAsync(step, retryTimeout, clock, _signals.StopRequested);
 
     /// <summary>
     /// Determines the result if this host didn't run the occurrence. It isn't an error if another host is running it or might have completed it.
     /// </summary>
-    private async Task<int> AfterWaitAsync()
+    private async Task<int> HandleNotRunAsync()
     {
         var status = await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
         if (status.LastStarted == Due || status.LastCompleted >= Due)
-            return Skip(status.OutcomeOf(Due) ?? JobOutcome.Busy, status, mayBeMissed: status.LastCompleted > Due);
+            return Skip(status.GetFinalOutcome(Due) ?? JobOutcome.Busy, status, mayBeMissed: status.LastCompleted > Due);
         throw status.LastStarted > Due
-            ? new FailedException(ExitCodes.Conflict, "conflict", $"job '{Name}' was not completed for {job.Occurrence}, and a later occurrence has started.")
-            : Conflicts.Of(request.Lock);
+            ? new CommandException(ExitCodes.Conflict, "conflict", $"job '{Name}' was not completed for {job.Occurrence}, and a later occurrence has started.")
+            : Conflicts.CreateException(request.Lock);
     }
 
     private int Skip(JobOutcome outcome, JobStatus? status, bool mayBeMissed = false)
     {
         var clash = JobClash.Find(Name, job, status);
-        var warning = clash is null ? null : $"job '{Name}' did not run this command for {job.Occurrence}. {clash.Sentence}";
+        var warning = clash is null ? null : $"job '{Name}' did not run this command for {job.Occurrence}. {clash.Message}";
         if (clash is { IsOtherJob: true })
-            throw new FailedException(ExitCodes.Conflict, "conflict", warning!);
+            throw new CommandException(ExitCodes.Conflict, "conflict", warning!);
         if (warning is not null)
             Warn(warning);
 
-        var (why, sentence) = outcome switch
+        var (reason, message) = outcome switch
         {
             JobOutcome.AlreadyCompleted => ("already-completed", "it is complete"),
             JobOutcome.Superseded => ("superseded", "a later occurrence has started"),
             JobOutcome.Busy => ("busy", "another host is running it"),
 
             // Report the failure here, because a host that crashed couldn't report it.
-            _ => throw new FailedException(ExitCodes.GivenUp, "given-up", string.Create(
+            _ => throw new CommandException(ExitCodes.AttemptsExhausted, "given-up", string.Create(
                 CultureInfo.InvariantCulture,
                 $"job '{Name}' has no attempts left for {job.Occurrence}: every attempt failed or was interrupted (--attempts {job.MaxAttempts}).")),
         };
-        report.Event(new RunEvent("skipped", Name.Value, Token: null, Why: why), static () => RunJson.Default.RunEvent);
+        report.WriteEvent(new RunEvent("skipped", Name.Value, Token: null, Why: reason), static () => RunJson.Default.RunEvent);
 
         // Cron sends an email for any output, so a normal skip is reported only on a terminal.
         if (mayBeMissed || !Console.IsErrorRedirected)
-            report.Note($"job '{Name}' is skipped for {job.Occurrence}, because {sentence}.");
-        return ExitCodes.Done;
+            report.WriteNote($"job '{Name}' is skipped for {job.Occurrence}, because {message}.");
+        return ExitCodes.Success;
     }
 
-    private void Warn(string sentence)
+    private void Warn(string message)
     {
-        report.Event(new RunEvent("clash", Name.Value, Token: null, Warning: sentence), static () => RunJson.Default.RunEvent);
-        report.Note(sentence);
+        report.WriteEvent(new RunEvent("clash", Name.Value, Token: null, Warning: message), static () => RunJson.Default.RunEvent);
+        report.WriteNote(message);
     }
 }

@@ -9,26 +9,26 @@ namespace RedisLocking.Cli.Service;
 internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
     // The service sends a heartbeat every 15 seconds. If three are missed, the connection is considered dead.
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(45);
 
-    public async IAsyncEnumerable<EventSeen> ReadAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<EventView> ReadAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var request = new HttpRequestMessage(HttpMethod.Get, $"v1/events?prefix={Uri.EscapeDataString(prefix)}");
         using var response = await client.OpenAsync("*", request, timeout, cancellationToken).ConfigureAwait(false);
-        var stream = new LivelyStream(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), Silence, clock);
-        await using var closing = stream.ConfigureAwait(false);
-        var parser = SseParser.Create(stream, (_, data) => JsonSerializer.Deserialize(data, ServiceJson.Default.EventSeen));
+        var stream = new IdleTimeoutStream(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), IdleTimeout, clock);
+        await using var streamScope = stream.ConfigureAwait(false);
+        var parser = SseParser.Create(stream, (_, data) => JsonSerializer.Deserialize(data, ServiceJson.Default.EventView));
         var events = parser.EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
-        await using var ending = events.ConfigureAwait(false);
-        while (await NextAsync(events, cancellationToken).ConfigureAwait(false))
+        await using var eventsScope = events.ConfigureAwait(false);
+        while (await MoveNextAsync(events, cancellationToken).ConfigureAwait(false))
         {
-            if (events.Current.Data is { } happened)
-                yield return happened;
+            if (events.Current.Data is { } lockEvent)
+                yield return lockEvent;
         }
         throw client.Unavailable("*", "closed the event stream");
     }
 
-    private async Task<bool> NextAsync(IAsyncEnumerator<SseItem<EventSeen?>> events, CancellationToken cancellationToken)
+    private async Task<bool> MoveNextAsync(IAsyncEnumerator<SseItem<EventView?>> events, CancellationToken cancellationToken)
     {
         try
         {

@@ -11,152 +11,152 @@ namespace RedisLocking.Cli.Service;
 /// with the same idempotency key and body, so that it can't acquire a second lease.
 /// </summary>
 internal sealed class ServiceAcquisition(
-    ServiceClient client, WaitLimit limit, LockRequest request, Action<string> note, TimeSpan timeout, TimeProvider clock)
+    ServiceClient client, WaitLimit limit, LockRequest request, Action<string> writeNote, TimeSpan timeout, TimeProvider clock)
 {
-    private const int MostLateRequests = 2;
+    private const int MaxLateRequests = 2;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The time within which a running service instance detects that its client has disconnected.</summary>
-    private static readonly TimeSpan UsualProgress = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DisconnectDetectionTime = TimeSpan.FromSeconds(2);
 
     /// <summary>An outage that is longer than a deployment. It fails a wait for an address that might be wrong.</summary>
     private static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1);
 
-    private readonly long _began = clock.GetTimestamp();
+    private readonly long _startedAt = clock.GetTimestamp();
     private bool _wasReached;
-    private bool _hasNoted;
+    private bool _hasReportedOutage;
 
-    private TimeSpan Left =>
-        request.Wait < TimeSpan.Zero ? TimeSpan.MaxValue : Durations.Max(request.Wait - clock.GetElapsedTime(_began), TimeSpan.Zero);
+    private TimeSpan RemainingWait =>
+        request.Wait < TimeSpan.Zero ? TimeSpan.MaxValue : Durations.Max(request.Wait - clock.GetElapsedTime(_startedAt), TimeSpan.Zero);
 
     /// <inheritdoc cref="ILockBackend.AcquireAsync"/>
-    public async Task<GrantedLease?> AcquireAsync(CancellationToken cancellationToken)
+    public async Task<AcquiredLease?> AcquireAsync(CancellationToken cancellationToken)
     {
-        var late = 0;
+        var lateRequests = 0;
         while (true)
         {
-            var asked = clock.GetTimestamp();
-            var answer = await AskAsync(Durations.Min(Left, limit.Longest), cancellationToken).ConfigureAwait(false);
-            if (answer is AcquireAnswer.Granted granted)
-                answer = await CountAsync(granted, cancellationToken).ConfigureAwait(false);
-            switch (answer)
+            var sentAt = clock.GetTimestamp();
+            var result = await SendNewRequestAsync(Durations.Min(RemainingWait, limit.MaxWait), cancellationToken).ConfigureAwait(false);
+            if (result is AcquireResult.Acquired acquired)
+                result = await EstablishTtlStartAsync(acquired, cancellationToken).ConfigureAwait(false);
+            switch (result)
             {
-                case AcquireAnswer.Granted counted:
-                    return counted.Lease;
-                case AcquireAnswer.Held when Left == TimeSpan.Zero:
+                case AcquireResult.Acquired confirmed:
+                    return confirmed.Lease;
+                case AcquireResult.Held when RemainingWait == TimeSpan.Zero:
                     return null;
-                case AcquireAnswer.Undecided undecided when Left == TimeSpan.Zero:
-                    late++;
-                    if (late > MostLateRequests)
-                        throw undecided.Failure;
+                case AcquireResult.Inconclusive inconclusive when RemainingWait == TimeSpan.Zero:
+                    lateRequests++;
+                    if (lateRequests > MaxLateRequests)
+                        throw inconclusive.Failure;
                     break;
             }
 
             // A service that allows no wait responds immediately, so limit the request rate.
-            var pause = (answer is AcquireAnswer.Held ? PollInterval : Pause) - clock.GetElapsedTime(asked);
-            await Task.Delay(Durations.Clamp(pause, TimeSpan.Zero, Left), clock, cancellationToken).ConfigureAwait(false);
+            var delay = (result is AcquireResult.Held ? PollInterval : RetryDelay) - clock.GetElapsedTime(sentAt);
+            await Task.Delay(Durations.Clamp(delay, TimeSpan.Zero, RemainingWait), clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task<AcquireAnswer> AskAsync(TimeSpan wait, CancellationToken cancellationToken)
+    private async Task<AcquireResult> SendNewRequestAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var question = new Question(request, wait, clock.GetTimestamp());
+        var acquireRequest = new AcquireRequest(request, wait, clock.GetTimestamp());
         try
         {
-            return await RepeatAsync(question, cancellationToken).ConfigureAwait(false);
+            return await SendUntilOutcomeAsync(acquireRequest, cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            await new Withdrawal(client, timeout, clock).WithdrawAsync(question).ConfigureAwait(false);
+            await new Withdrawal(client, timeout, clock).WithdrawAsync(acquireRequest).ConfigureAwait(false);
             throw;
         }
     }
 
     /// <summary>Sends one request, and retries it until it has an outcome.</summary>
-    private async Task<AcquireAnswer> RepeatAsync(Question question, CancellationToken cancellationToken)
+    private async Task<AcquireResult> SendUntilOutcomeAsync(AcquireRequest acquireRequest, CancellationToken cancellationToken)
     {
-        var sent = 0;
+        var sendCount = 0;
         long? inProgressSince = null;
         while (true)
         {
-            var answer = await Repetition.SendAsync(
-                () => SendAsync(question, isRepeated: sent++ > 0, cancellationToken), GoesOn, clock, cancellationToken)
+            var result = await RetryPolicy.SendAsync(
+                () => SendAsync(acquireRequest, isRetry: sendCount++ > 0, cancellationToken), ShouldRetry, clock, cancellationToken)
                 .ConfigureAwait(false);
             _wasReached = true;
-            if (answer is not AcquireAnswer.InProgress)
-                return answer;
+            if (result is not AcquireResult.InProgress)
+                return result;
 
             inProgressSince ??= clock.GetTimestamp();
-            var lasts = clock.GetElapsedTime(inProgressSince.Value);
-            if (lasts >= UsualProgress)
+            var inProgressFor = clock.GetElapsedTime(inProgressSince.Value);
+            if (inProgressFor >= DisconnectDetectionTime)
             {
-                if (question.Wait > TimeSpan.Zero && Left > TimeSpan.Zero)
+                if (acquireRequest.Wait > TimeSpan.Zero && RemainingWait > TimeSpan.Zero)
                 {
                     // The record outlives a killed service instance and a Redis restart. If the original request were still waiting, it would have acquired
                     // a free lock, so a new request can acquire one without causing a second lease.
-                    if (await AskAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is AcquireAnswer.Granted free)
-                        return free;
+                    if (await SendNewRequestAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is AcquireResult.Acquired acquired)
+                        return acquired;
                 }
-                else if (question.Wait > TimeSpan.Zero || lasts >= timeout)
+                else if (acquireRequest.Wait > TimeSpan.Zero || inProgressFor >= timeout)
                 {
-                    return new AcquireAnswer.Undecided(client.Unavailable(request.Name, "does not complete the request"));
+                    return new AcquireResult.Inconclusive(client.Unavailable(request.Name, "does not complete the request"));
                 }
             }
 
-            await Task.Delay(lasts < UsualProgress ? Pause : PollInterval, clock, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(inProgressFor < DisconnectDetectionTime ? RetryDelay : PollInterval, clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task<AcquireAnswer> SendAsync(Question question, bool isRepeated, CancellationToken cancellationToken)
+    private async Task<AcquireResult> SendAsync(AcquireRequest acquireRequest, bool isRetry, CancellationToken cancellationToken)
     {
         // The service restarts the wait for a retry, so redislock aborts the request when its remaining wait has elapsed.
-        var isCutShort = isRepeated && question.Wait > Left;
-        var within = isCutShort ? Durations.Max(Left, timeout) : question.Wait + timeout;
+        var isCutShort = isRetry && acquireRequest.Wait > RemainingWait;
+        var requestTimeout = isCutShort ? Durations.Max(RemainingWait, timeout) : acquireRequest.Wait + timeout;
         try
         {
             return await client.CallAsync(
-                request.Name, question.ToMessage(), within, (response, problem, cancel) => ReadAsync(question, response, problem, cancel),
+                request.Name, acquireRequest.ToMessage(), requestTimeout, (response, problem, token) => ReadAsync(acquireRequest, response, problem, token),
                 cancellationToken).ConfigureAwait(false);
         }
-        catch (LockUnavailableException failure) when (isCutShort && Repetition.IsTimeout(failure))
+        catch (LockUnavailableException failure) when (isCutShort && RetryPolicy.IsTimeout(failure))
         {
-            return new AcquireAnswer.Undecided(failure);
+            return new AcquireResult.Inconclusive(failure);
         }
     }
 
-    private async Task<AcquireAnswer> ReadAsync(
-        Question question, HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
+    private async Task<AcquireResult> ReadAsync(
+        AcquireRequest acquireRequest, HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
     {
         if (problem is null)
         {
             var body = await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancellationToken).ConfigureAwait(false);
             if (body is { Lease: not null })
-                return new AcquireAnswer.Granted(new GrantedLease(body.Lease, request.Name, body.Token, request.Ttl, question.Asked));
+                return new AcquireResult.Acquired(new AcquiredLease(body.Lease, request.Name, body.Token, request.Ttl, acquireRequest.FirstSentAt));
         }
 
         switch (response.StatusCode, problem?.Code)
         {
             case (HttpStatusCode.Conflict, "conflict"):
-                return new AcquireAnswer.Held();
+                return new AcquireResult.Held();
             case (HttpStatusCode.Conflict, "request-in-progress"):
-                return new AcquireAnswer.InProgress();
+                return new AcquireResult.InProgress();
             case (HttpStatusCode.NotFound, _) when _wasReached:
                 throw client.NoRoute(request.Name);
             case (HttpStatusCode.Gone, "lease-gone"):
-                return EndedUnused();
+                return CreateLostResult();
         }
 
-        var isLimitLowered = limit.TryLearn(question.Wait, response.StatusCode, problem);
+        var isLimitLowered = limit.TryLower(acquireRequest.Wait, response.StatusCode, problem);
         if (isLimitLowered)
-            return new AcquireAnswer.Undecided(client.Unexpected(request.Name, response, problem));
+            return new AcquireResult.Inconclusive(client.Unexpected(request.Name, response, problem));
 
         // An older service rejects the unknown minHold property with a message that starts like this.
         var isBodyRejected = response.StatusCode == HttpStatusCode.BadRequest && problem!.Text.StartsWith("The body ", StringComparison.Ordinal);
         if (isBodyRejected && request.MinHold > TimeSpan.Zero)
-            throw FailedException.Usage($"--min-hold needs a newer lock service than the one at {client.Address}, which responded: {problem!.Text}");
+            throw CommandException.Usage($"--min-hold needs a newer lock service than the one at {client.Address}, which responded: {problem!.Text}");
         throw client.Unexpected(request.Name, response, problem);
     }
 
@@ -164,49 +164,49 @@ internal sealed class ServiceAcquisition(
     /// Establishes when the TTL started, which is at an unknown time after the request was first sent. If that was long ago, the lease is renewed to
     /// restart its TTL.
     /// </summary>
-    private async Task<AcquireAnswer> CountAsync(AcquireAnswer.Granted granted, CancellationToken cancellationToken)
+    private async Task<AcquireResult> EstablishTtlStartAsync(AcquireResult.Acquired acquired, CancellationToken cancellationToken)
     {
-        if (clock.GetElapsedTime(granted.Lease.CountedFrom) < request.Ttl / 20)
-            return granted;
+        if (clock.GetElapsedTime(acquired.Lease.TtlStart) < request.Ttl / 20)
+            return acquired;
 
         try
         {
-            return await Repetition.SendAsync(RenewAsync, GoesOn, clock, cancellationToken).ConfigureAwait(false);
+            return await RetryPolicy.SendAsync(RenewAsync, ShouldRetry, clock, cancellationToken).ConfigureAwait(false);
         }
         catch
         {
-            await client.TryReleaseAsync(request.Name, granted.Lease.Handle, timeout).ConfigureAwait(false);
+            await client.TryReleaseAsync(request.Name, acquired.Lease.Handle, timeout).ConfigureAwait(false);
             throw;
         }
 
-        Task<AcquireAnswer> RenewAsync()
+        Task<AcquireResult> RenewAsync()
         {
-            var renewed = new AcquireAnswer.Granted(granted.Lease with { CountedFrom = clock.GetTimestamp() });
-            var message = new HttpRequestMessage(HttpMethod.Put, ServicePaths.Lease(new LeaseHandle(granted.Lease.Handle)));
+            var renewed = new AcquireResult.Acquired(acquired.Lease with { TtlStart = clock.GetTimestamp() });
+            var message = new HttpRequestMessage(HttpMethod.Put, ServicePaths.Lease(new LeaseHandle(acquired.Lease.Handle)));
             return client.CallAsync(
-                request.Name, message, timeout, (response, problem, _) => Task.FromResult<AcquireAnswer>(response switch
+                request.Name, message, timeout, (response, problem, _) => Task.FromResult<AcquireResult>(response switch
                 {
                     { IsSuccessStatusCode: true } => renewed,
-                    { StatusCode: HttpStatusCode.Gone } => EndedUnused(),
+                    { StatusCode: HttpStatusCode.Gone } => CreateLostResult(),
                     _ => throw client.Unexpected(request.Name, response, problem),
                 }),
                 CancellationToken.None);
         }
     }
 
-    private bool GoesOn(LockUnavailableException failure, TimeSpan outage)
+    private bool ShouldRetry(LockUnavailableException failure, TimeSpan outage)
     {
-        _wasReached |= !Repetition.IsUnreached(failure);
+        _wasReached |= !RetryPolicy.IsUnreachable(failure);
         if (outage < timeout)
             return true;
-        var isLongOutageFatal = !_wasReached || request.EndsAtLongOutage;
-        if (Left == TimeSpan.Zero || (outage >= LongOutage && isLongOutageFatal))
+        var isLongOutageFatal = !_wasReached || request.FailsOnLongOutage;
+        if (RemainingWait == TimeSpan.Zero || (outage >= LongOutage && isLongOutageFatal))
             return false;
-        if (!_hasNoted)
-            note($"{failure.Message} Retrying.");
-        _hasNoted = true;
+        if (!_hasReportedOutage)
+            writeNote($"{failure.Message} Retrying.");
+        _hasReportedOutage = true;
         return true;
     }
 
-    private AcquireAnswer.Undecided EndedUnused() => new(FailedException.Lost($"{request.Held} was lost immediately after it was acquired."));
+    private AcquireResult.Inconclusive CreateLostResult() => new(CommandException.Lost($"{request.LeaseDescription} was lost immediately after it was acquired."));
 }

@@ -31,45 +31,45 @@ internal sealed class ServiceClient : IDisposable
     /// <summary>Sends a request and reads its response, both within the timeout.</summary>
     /// <param name="name">The lock, for the message of an exception.</param>
     /// <param name="request">The request.</param>
-    /// <param name="within">The timeout.</param>
+    /// <param name="timeout">The timeout.</param>
     /// <param name="read">
     /// Reads the response. It can treat a problem as a normal result, and throws the exception from <see cref="Unexpected"/> for any other problem.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockUnavailableException">The service or its store didn't respond.</exception>
-    /// <exception cref="FailedException">The service rejected the request.</exception>
+    /// <exception cref="CommandException">The service rejected the request.</exception>
     public Task<T> CallAsync<T>(
-        LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
+        LockName name, HttpRequestMessage request, TimeSpan timeout, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken) =>
         ServicePaths.HasName(request, name)
-            ? _names.CallAsync(name, request, within, read, cancellationToken)
-            : SendAsync(name, request, within, read, cancellationToken);
+            ? _names.CallAsync(name, request, timeout, read, cancellationToken)
+            : SendAsync(name, request, timeout, read, cancellationToken);
 
     /// <summary>Tries once to release a lease that the tool won't use. If that fails, the lease expires.</summary>
-    public async Task TryReleaseAsync(LockName name, string handle, TimeSpan within)
+    public async Task TryReleaseAsync(LockName name, string handle, TimeSpan timeout)
     {
         var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));
-        Task releasing = SendAsync(name, release, within, (_, _, _) => Task.FromResult(true), CancellationToken.None);
+        Task releasing = SendAsync(name, release, timeout, (_, _, _) => Task.FromResult(true), CancellationToken.None);
         await releasing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Sends a request without the <see cref="NameGuard"/>.</summary>
     /// <inheritdoc cref="CallAsync"/>
     public async Task<T> SendAsync<T>(
-        LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
+        LockName name, HttpRequestMessage request, TimeSpan timeout, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(within, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new CancellationTokenSource(timeout, _clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token).ConfigureAwait(false);
-            var problem = response.IsSuccessStatusCode ? null : await ProblemAsync(response, either.Token).ConfigureAwait(false);
-            return await read(response, problem, either.Token).ConfigureAwait(false);
+            using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, linked.Token).ConfigureAwait(false);
+            var problem = response.IsSuccessStatusCode ? null : await ReadProblemAsync(response, linked.Token).ConfigureAwait(false);
+            return await read(response, problem, linked.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException late) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException exception) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(within)}", late);
+            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(timeout)}", exception);
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
@@ -83,21 +83,21 @@ internal sealed class ServiceClient : IDisposable
 
     /// <summary>Opens a streaming response. The caller must dispose it.</summary>
     /// <inheritdoc cref="CallAsync"/>
-    public async Task<HttpResponseMessage> OpenAsync(LockName name, HttpRequestMessage request, TimeSpan within, CancellationToken cancellationToken)
+    public async Task<HttpResponseMessage> OpenAsync(LockName name, HttpRequestMessage request, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(within, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new CancellationTokenSource(timeout, _clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token).ConfigureAwait(false);
+            var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, linked.Token).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
                 return response;
             using (response)
-                throw Unexpected(name, response, await ProblemAsync(response, either.Token).ConfigureAwait(false));
+                throw Unexpected(name, response, await ReadProblemAsync(response, linked.Token).ConfigureAwait(false));
         }
-        catch (OperationCanceledException late) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException exception) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(within)}", late);
+            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(timeout)}", exception);
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
@@ -105,40 +105,40 @@ internal sealed class ServiceClient : IDisposable
         }
     }
 
-    public LockUnavailableException Unavailable(LockName name, string what, Exception? why = null) =>
-        new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {what.TrimEnd('.')}.", why);
+    public LockUnavailableException Unavailable(LockName name, string description, Exception? innerException = null) =>
+        new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {description.TrimEnd('.')}.", innerException);
 
     /// <summary>
     /// Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends, or from an old service instance.
     /// </summary>
-    public LockUnavailableException NoRoute(LockName name) => Unavailable(name, "returned 404", new TryLaterException(retryAfter: null));
+    public LockUnavailableException NoRoute(LockName name) => Unavailable(name, "returned 404", new TransientResponseException(retryAfter: null));
 
     /// <summary>Creates the exception for a response that isn't a valid result.</summary>
     public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
     {
         (_, null) => Unavailable(name, "sent a response that is not from a lock service"),
-        (HttpStatusCode.Unauthorized, _) => new FailedException(
-            ExitCodes.Refused,
+        (HttpStatusCode.Unauthorized, _) => new CommandException(
+            ExitCodes.AccessDenied,
             "unauthorized",
             $"the lock service at {Address} requires a valid API key (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
         (HttpStatusCode.Forbidden, _) =>
-            new FailedException(ExitCodes.Refused, "forbidden", $"the API key does not allow this operation at the lock service at {Address}: {problem.Text}"),
+            new CommandException(ExitCodes.AccessDenied, "forbidden", $"the API key does not allow this operation at the lock service at {Address}: {problem.Text}"),
         (HttpStatusCode.UnprocessableEntity, { Code: "other-kind" }) => new LockUnavailableException(name, problem.Text) { IsOtherKind = true },
         (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
-            FailedException.Usage($"the lock service at {Address} rejected the request: {problem.Text}"),
+            CommandException.Usage($"the lock service at {Address} rejected the request: {problem.Text}"),
         (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such route, so it might not be a lock service"),
         (HttpStatusCode.InsufficientStorage, _) =>
-            Unavailable(name, $"reports that Redis is out of memory: {problem.Text}", new TryLaterException(response.Headers.RetryAfter?.Delta)),
+            Unavailable(name, $"reports that Redis is out of memory: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
         var (status, _) =>
             Unavailable(
-                name, $"returned {(int)status}: {problem.Text}", MayPass(status)
-                    ? new TryLaterException(response.Headers.RetryAfter?.Delta)
+                name, $"returned {(int)status}: {problem.Text}", IsTransient(status)
+                    ? new TransientResponseException(response.Headers.RetryAfter?.Delta)
                     : null),
     };
 
     public void Dispose() => _http.Dispose();
 
-    private static async Task<ProblemBody> ProblemAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    private static async Task<ProblemBody> ReadProblemAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         var isProblem = response.Content.Headers.ContentType?.MediaType == "application/problem+json";
         var problem = isProblem ? await response.Content.ReadFromJsonAsync(ServiceJson.Default.ProblemBody, cancellationToken).ConfigureAwait(false) : null;
@@ -146,7 +146,7 @@ internal sealed class ServiceClient : IDisposable
     }
 
     // A proxy returns 502 or 504 while the service instances behind it are being replaced.
-    public static bool MayPass(HttpStatusCode status) =>
+    public static bool IsTransient(HttpStatusCode status) =>
         status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout
             or HttpStatusCode.RequestTimeout;
 }

@@ -11,36 +11,36 @@ namespace RedisLocking.Cli.Service;
 internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJobBackend
 {
     public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => client.CallAsync(
-        name, new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name)), timeout, async (response, problem, cancel) =>
-            problem is null && await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStatus, cancel).ConfigureAwait(false) is { } status
+        name, new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name)), timeout, async (response, problem, token) =>
+            problem is null && await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStatus, token).ConfigureAwait(false) is { } status
                 ? status
                 : throw Unexpected(name, response, problem),
         cancellationToken);
 
-    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler) =>
-        PostAsync(lease, BeginStep(scheduler), new(occurrence, maxAttempts), async (response, cancel) => response.StatusCode == HttpStatusCode.Gone
+    public Task<JobStart> BeginAsync(AcquiredLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler) =>
+        PostAsync(lease, GetBeginPath(scheduler), new(occurrence, maxAttempts), async (response, token) => response.StatusCode == HttpStatusCode.Gone
             ? throw JobLease.LostBeforeRun(lease.Name)
-            : await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, cancel).ConfigureAwait(false) switch
+            : await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, token).ConfigureAwait(false) switch
             {
-                { Attempt: > 0 and int attempt } => JobStart.Of(attempt),
-                { Outcome: "already-completed" } => JobStart.Refused(JobOutcome.AlreadyCompleted),
-                { Outcome: "superseded" } => JobStart.Refused(JobOutcome.Superseded),
-                { Outcome: "given-up" } => JobStart.Refused(JobOutcome.GivenUp),
+                { Attempt: > 0 and int attempt } => JobStart.Started(attempt),
+                { Outcome: "already-completed" } => JobStart.Rejected(JobOutcome.AlreadyCompleted),
+                { Outcome: "superseded" } => JobStart.Rejected(JobOutcome.Superseded),
+                { Outcome: "given-up" } => JobStart.Rejected(JobOutcome.GivenUp),
                 _ => throw client.Unexpected(lease.Name, response, problem: null),
             });
 
-    public Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence) =>
+    public Task<bool> CompleteAsync(AcquiredLease lease, DateTimeOffset occurrence) =>
         PostAsync(lease, "complete", new JobStepBody(occurrence), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
 
-    public Task CancelAsync(GrantedLease lease, int attempt) =>
+    public Task CancelAsync(AcquiredLease lease, int attempt) =>
         PostAsync(lease, "cancel", new JobStepBody(Attempt: attempt), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
 
-    private static string BeginStep(JobScheduler scheduler) =>
+    private static string GetBeginPath(JobScheduler scheduler) =>
         $"begin?application={Uri.EscapeDataString(scheduler.Application)}"
         + (scheduler.Schedule is { } schedule ? $"&schedule={Uri.EscapeDataString(schedule)}" : "");
 
     /// <summary>Posts a job operation. <paramref name="read"/> receives a successful response, or the 410 for a lease that is no longer valid.</summary>
-    private Task<T> PostAsync<T>(GrantedLease lease, string step, JobStepBody body, Func<HttpResponseMessage, CancellationToken, Task<T>> read)
+    private Task<T> PostAsync<T>(AcquiredLease lease, string step, JobStepBody body, Func<HttpResponseMessage, CancellationToken, Task<T>> read)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, $"{ServicePaths.Lease(new LeaseHandle(lease.Handle))}/job/{step}")
         {
@@ -48,16 +48,16 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
         };
         return client.CallAsync(lease.Name, request, timeout, ReadResponseAsync, CancellationToken.None);
 
-        Task<T> ReadResponseAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancel)
+        Task<T> ReadResponseAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
         {
             if (problem is null || response.StatusCode == HttpStatusCode.Gone)
-                return read(response, cancel);
+                return read(response, token);
             throw response.StatusCode == HttpStatusCode.NotFound ? client.NoRoute(lease.Name) : client.Unexpected(lease.Name, response, problem);
         }
     }
 
     private Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => response.StatusCode == HttpStatusCode.NotFound
-        ? FailedException.Usage(
+        ? CommandException.Usage(
             $"--cron needs a lock service that supports jobs, and the one at {client.Address} does not. Upgrade all of its instances, or use --redis.")
         : client.Unexpected(name, response, problem);
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Service;
 /// <summary>Represents the body of an acquire or campaign request. Durations are strings such as <c>30s</c>.</summary>
 internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string? Mode, int? Permits, string? Value, string? MinHold)
 {
-    public static AcquireBody Of(LockRequest request, TimeSpan wait) => new(
+    public static AcquireBody From(LockRequest request, TimeSpan wait) => new(
         DurationText.Format(request.Ttl),
         DurationText.Format(wait),
         request.Owner,
@@ -31,10 +31,10 @@ internal sealed record JobStepBody(DateTimeOffset? Occurrence = null, int? MaxAt
 internal sealed record JobStartBody(int? Attempt, string? Outcome);
 
 /// <summary>Represents a page of locks.</summary>
-internal sealed record LocksBody(IReadOnlyList<LockSeen> Locks, string? Next);
+internal sealed record LocksBody(IReadOnlyList<LockView> Locks, string? Next);
 
 /// <summary>Represents the list of waits.</summary>
-internal sealed record WaitsBody(IReadOnlyList<WaitSeen> Waits);
+internal sealed record WaitsBody(IReadOnlyList<WaitView> Waits);
 
 /// <summary>Represents problem details (RFC 9457). If the service rejects a wait, <c>MaxWait</c> is its limit in seconds.</summary>
 internal sealed record ProblemBody(string? Type, string? Title, string? Detail, double? MaxWait = null)
@@ -53,12 +53,12 @@ internal sealed record ProblemBody(string? Type, string? Title, string? Detail, 
 [JsonSerializable(typeof(AcquireBody))]
 [JsonSerializable(typeof(GrantedBody))]
 [JsonSerializable(typeof(NamedBody))]
-[JsonSerializable(typeof(LeaseSeen))]
-[JsonSerializable(typeof(LockSeen))]
+[JsonSerializable(typeof(LeaseView))]
+[JsonSerializable(typeof(LockView))]
 [JsonSerializable(typeof(LocksBody))]
 [JsonSerializable(typeof(WaitsBody))]
-[JsonSerializable(typeof(LockBroken))]
-[JsonSerializable(typeof(EventSeen))]
+[JsonSerializable(typeof(BreakResult))]
+[JsonSerializable(typeof(EventView))]
 [JsonSerializable(typeof(JobStatus))]
 [JsonSerializable(typeof(JobStepBody))]
 [JsonSerializable(typeof(JobStartBody))]

@@ -6,18 +6,18 @@ namespace RedisLocking.Cli.Service;
 internal sealed class WaitLimit
 {
     /// <summary>Gets the maximum wait. The initial value is the default of <c>Service:MaxWait</c>.</summary>
-    public TimeSpan Longest { get; private set; } = TimeSpan.FromSeconds(60);
+    public TimeSpan MaxWait { get; private set; } = TimeSpan.FromSeconds(60);
 
     /// <summary>Lowers the limit if the response rejects the given wait. Returns whether the limit was lowered.</summary>
-    public bool TryLearn(TimeSpan wait, HttpStatusCode status, ProblemBody? problem)
+    public bool TryLower(TimeSpan wait, HttpStatusCode status, ProblemBody? problem)
     {
         if (wait == TimeSpan.Zero || status != HttpStatusCode.BadRequest || problem is null)
             return false;
 
         if (problem.MaxWait is >= 0 and var seconds && seconds < wait.TotalSeconds)
-            Longest = TimeSpan.FromMilliseconds(Math.Floor(seconds * 1000));
+            MaxWait = TimeSpan.FromMilliseconds(Math.Floor(seconds * 1000));
         else if (problem.MaxWait is not null || problem.Text.StartsWith("wait ", StringComparison.Ordinal))
-            Longest = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2)); // Older services report the limit only in the message.
+            MaxWait = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2)); // Older services report the limit only in the message.
         else
             return false;
         return true;

@@ -11,59 +11,59 @@ namespace RedisLocking.Cli.Service;
 /// </summary>
 internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     // Limits a resend of the original request, which waits for the lock again if its record has just been removed.
-    private static readonly TimeSpan LongestRepetition = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResendTimeout = TimeSpan.FromSeconds(1);
 
-    public async Task WithdrawAsync(Question question)
+    public async Task WithdrawAsync(AcquireRequest request)
     {
-        using var over = new CancellationTokenSource(timeout, clock);
+        using var deadline = new CancellationTokenSource(timeout, clock);
         try
         {
-            while (!await TryAsync(question, over.Token).ConfigureAwait(false))
-                await Task.Delay(Pause, clock, over.Token).ConfigureAwait(false);
+            while (!await TryWithdrawAsync(request, deadline.Token).ConfigureAwait(false))
+                await Task.Delay(RetryDelay, clock, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is LockUnavailableException or FailedException or OperationCanceledException)
+        catch (Exception failure) when (failure is LockUnavailableException or CommandException or OperationCanceledException)
         {
             // If a lease was acquired, it expires.
         }
     }
 
     /// <summary>Tries to withdraw the request. Returns false if its outcome isn't known yet.</summary>
-    private async Task<bool> TryAsync(Question question, CancellationToken cancellationToken)
+    private async Task<bool> TryWithdrawAsync(AcquireRequest request, CancellationToken cancellationToken)
     {
         var status = await client.CallAsync(
-            question.Lock.Name, question.ToWithdrawal(), timeout, (response, _, _) => Task.FromResult(response.StatusCode),
+            request.Lock.Name, request.ToWithdrawal(), timeout, (response, _, _) => Task.FromResult(response.StatusCode),
             cancellationToken).ConfigureAwait(false);
-        if (status == HttpStatusCode.Conflict || ServiceClient.MayPass(status))
+        if (status == HttpStatusCode.Conflict || ServiceClient.IsTransient(status))
             return false;
-        return status == HttpStatusCode.NoContent || await TryByRepetitionAsync(question, cancellationToken).ConfigureAwait(false);
+        return status == HttpStatusCode.NoContent || await TryWithdrawByResendingAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Finds and releases the lease by resending the request, because released versions of the service don't support withdrawals.</summary>
-    private async Task<bool> TryByRepetitionAsync(Question question, CancellationToken cancellationToken)
+    private async Task<bool> TryWithdrawByResendingAsync(AcquireRequest request, CancellationToken cancellationToken)
     {
         // Send the same key without a wait. The service rejects it if it has a record of the original request, and otherwise responds immediately.
-        var look = question with { Lock = question.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
-        var (handle, code) = await SendAsync(look, timeout, cancellationToken).ConfigureAwait(false);
+        var probe = request with { Lock = request.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
+        var (handle, code) = await SendAsync(probe, timeout, cancellationToken).ConfigureAwait(false);
         try
         {
             if (code == "idempotency-mismatch")
-                (handle, code) = await SendAsync(question, Durations.Min(timeout, LongestRepetition), cancellationToken).ConfigureAwait(false);
+                (handle, code) = await SendAsync(request, Durations.Min(timeout, ResendTimeout), cancellationToken).ConfigureAwait(false);
         }
-        catch (LockUnavailableException failure) when (Repetition.IsTimeout(failure))
+        catch (LockUnavailableException failure) when (RetryPolicy.IsTimeout(failure))
         {
             return false;
         }
 
         if (handle is not null)
-            await client.TryReleaseAsync(question.Lock.Name, handle, timeout).ConfigureAwait(false);
+            await client.TryReleaseAsync(request.Lock.Name, handle, timeout).ConfigureAwait(false);
         return code != "request-in-progress";
     }
 
-    private Task<(string? Handle, string? Code)> SendAsync(Question question, TimeSpan within, CancellationToken cancellationToken) =>
-        client.CallAsync(question.Lock.Name, question.ToMessage(), within, ReadAsync, cancellationToken);
+    private Task<(string? Handle, string? Code)> SendAsync(AcquireRequest request, TimeSpan requestTimeout, CancellationToken cancellationToken) =>
+        client.CallAsync(request.Lock.Name, request.ToMessage(), requestTimeout, ReadAsync, cancellationToken);
 
     private static async Task<(string? Handle, string? Code)> ReadAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
     {

@@ -7,12 +7,12 @@ namespace RedisLocking.Cli.Tables;
 internal static class LiveLockTable
 {
     public static Task ShowAsync(
-        Func<CancellationToken, Task<IReadOnlyList<LockSeen>>> read, TimeSpan interval, TimeProvider clock, CancellationToken cancellationToken) =>
+        Func<CancellationToken, Task<IReadOnlyList<LockView>>> read, TimeSpan interval, TimeProvider clock, CancellationToken cancellationToken) =>
         AnsiConsole.Live(new Text("loading…")).AutoClear(true).StartAsync(async live =>
         {
             while (true)
             {
-                live.UpdateTarget(LockListing.Of(await read(cancellationToken).ConfigureAwait(false)).Caption("Press Ctrl+C to exit"));
+                live.UpdateTarget(TerminalLockTable.Create(await read(cancellationToken).ConfigureAwait(false)).Caption("Press Ctrl+C to exit"));
                 await Task.Delay(interval, clock, cancellationToken).ConfigureAwait(false);
             }
         });

@@ -5,38 +5,38 @@ using RedisLocking.Cli.Values;
 namespace RedisLocking.Cli.Tables;
 
 /// <summary>Represents one row of a lock list: a holder of a lock, or a lock without holders.</summary>
-internal sealed record LockRow(string Lock, string Type, string Holder, string EndsIn, string Waiters)
+internal sealed record LockRow(string Lock, string Type, string Holder, string ExpiresIn, string Waiters)
 {
     public static readonly IReadOnlyList<string> Titles = ["lock", "type", "held by", "expires in", "waiting"];
 
-    public IReadOnlyList<string> Cells => [Lock, Type, Holder, EndsIn, Waiters];
+    public IReadOnlyList<string> Cells => [Lock, Type, Holder, ExpiresIn, Waiters];
 
     /// <summary>Creates the rows for a list of locks.</summary>
     /// <param name="locks">The locks.</param>
-    /// <param name="who">Formats a holder.</param>
-    public static IEnumerable<LockRow> Of(IEnumerable<LockSeen> locks, Func<HolderSeen, string> who) =>
-        locks.SelectMany(seen => Of(seen, who));
+    /// <param name="formatHolder">Formats a holder.</param>
+    public static IEnumerable<LockRow> CreateRows(IEnumerable<LockView> locks, Func<HolderView, string> formatHolder) =>
+        locks.SelectMany(lockView => CreateRows(lockView, formatHolder));
 
-    private static IEnumerable<LockRow> Of(LockSeen seen, Func<HolderSeen, string> who)
+    private static IEnumerable<LockRow> CreateRows(LockView lockView, Func<HolderView, string> formatHolder)
     {
         // LockName escapes control characters, so that they never reach a terminal.
-        var name = new LockName(seen.Name).ToString();
-        var type = seen.Permits is { } permits ? string.Create(CultureInfo.InvariantCulture, $"semaphore {seen.HolderCount}/{permits}") : seen.Type;
-        var waiters = seen.Waiters.ToString(CultureInfo.InvariantCulture);
-        return seen.Holders.Count == 0
+        var name = new LockName(lockView.Name).ToString();
+        var type = lockView.Permits is { } permits ? string.Create(CultureInfo.InvariantCulture, $"semaphore {lockView.HolderCount}/{permits}") : lockView.Type;
+        var waiters = lockView.Waiters.ToString(CultureInfo.InvariantCulture);
+        return lockView.Holders.Count == 0
             ? [new LockRow(name, type, "", "", waiters)]
-            : seen.Holders.Select(
-                holder => new LockRow(name, holder.Mode is { } mode ? $"{type} ({mode})" : type, who(holder), EndsInOf(holder), waiters));
+            : lockView.Holders.Select(
+                holder => new LockRow(name, holder.Mode is { } mode ? $"{type} ({mode})" : type, formatHolder(holder), FormatExpiration(holder), waiters));
     }
 
-    public static string Who(HolderSeen holder) => Who(holder.Owner, holder.Machine, holder.ProcessId);
+    public static string FormatHolder(HolderView holder) => FormatHolder(holder.Owner, holder.Machine, holder.ProcessId);
 
     /// <summary>
     /// Formats a holder for a terminal, with a note if it has released the lock. Piped output omits the note, because programs compare that column.
     /// </summary>
-    public static string WhoForPerson(HolderSeen holder) => holder.Released ? $"{Who(holder)}: released, in its minimum hold" : Who(holder);
+    public static string FormatHolderForTerminal(HolderView holder) => holder.Released ? $"{FormatHolder(holder)}: released, in its minimum hold" : FormatHolder(holder);
 
-    public static string Who(string? owner, string? machine, int? processId)
+    public static string FormatHolder(string? owner, string? machine, int? processId)
     {
         var process = machine is null ? "" : string.Create(CultureInfo.InvariantCulture, $"{machine}/{processId}");
         return (owner, process) switch
@@ -48,6 +48,6 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
         };
     }
 
-    private static string EndsInOf(HolderSeen holder) =>
+    private static string FormatExpiration(HolderView holder) =>
         holder.ExpiresIn is { } seconds ? DurationText.Rounded(TimeSpan.FromSeconds(Math.Max(seconds, 0))) : "never";
 }

@@ -5,7 +5,7 @@ namespace RedisLocking.Cli.Tables;
 /// <summary>Creates a table whose cells are never parsed as markup.</summary>
 internal static class TextTable
 {
-    public static Table Of(IEnumerable<string> titles, IEnumerable<IEnumerable<string>> rows)
+    public static Table Create(IEnumerable<string> titles, IEnumerable<IEnumerable<string>> rows)
     {
         var table = new Table().RoundedBorder().Expand();
         foreach (var title in titles)

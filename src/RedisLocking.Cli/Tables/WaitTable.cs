@@ -9,26 +9,26 @@ internal static class WaitTable
 {
     private static readonly string[] Titles = ["waiter", "holds", "waits for", "held by", "waited"];
 
-    public static void Write(IReadOnlyList<WaitSeen> waits)
+    public static void Write(IReadOnlyList<WaitView> waits)
     {
         if (waits.Count == 0)
             AnsiConsole.WriteLine("no caller waits for a lock while it holds another");
         else
-            AnsiConsole.Write(TextTable.Of(Titles, waits.Select(Cells)));
+            AnsiConsole.Write(TextTable.Create(Titles, waits.Select(GetCells)));
     }
 
-    public static void WriteLines(IReadOnlyList<WaitSeen> waits, TextWriter output)
+    public static void WriteLines(IReadOnlyList<WaitView> waits, TextWriter output)
     {
         foreach (var wait in waits)
-            output.WriteLine(string.Join('\t', Cells(wait)));
+            output.WriteLine(string.Join('\t', GetCells(wait)));
     }
 
-    private static string[] Cells(WaitSeen wait) =>
+    private static string[] GetCells(WaitView wait) =>
     [
-        LockRow.Who(wait.Owner, wait.Machine, wait.ProcessId),
+        LockRow.FormatHolder(wait.Owner, wait.Machine, wait.ProcessId),
         string.Join(", ", wait.Holds.Select(Escape)),
         Escape(wait.Name),
-        string.Join(", ", wait.Holders.Select(LockRow.Who)),
+        string.Join(", ", wait.Holders.Select(LockRow.FormatHolder)),
         DurationText.Rounded(TimeSpan.FromSeconds(Math.Max(wait.Waited, 0))),
     ];
 

@@ -16,9 +16,9 @@ internal static class DurationText
         var milliseconds = (long)Math.Ceiling(duration.TotalMilliseconds);
         foreach (var (unit, length) in Units.Reverse())
         {
-            var one = (long)length.TotalMilliseconds;
-            if (milliseconds >= one && milliseconds % one == 0)
-                return string.Create(CultureInfo.InvariantCulture, $"{milliseconds / one}{unit}");
+            var unitMilliseconds = (long)length.TotalMilliseconds;
+            if (milliseconds >= unitMilliseconds && milliseconds % unitMilliseconds == 0)
+                return string.Create(CultureInfo.InvariantCulture, $"{milliseconds / unitMilliseconds}{unit}");
         }
         return "0ms";
     }

@@ -13,29 +13,29 @@ namespace RedisLocking.Cli.Values;
 internal sealed record LeaseTimes(TimeSpan Ttl, TimeSpan Grace)
 {
     /// <summary>The upper bound of the default grace period.</summary>
-    private static readonly TimeSpan LongestDefaultGrace = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LeastMargin = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LargestMargin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDefaultGrace = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinMargin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxMargin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Gets the time of the renewal. At least two retries fit between it and <see cref="Warning"/>.</summary>
-    public TimeSpan Renewal => Ttl / 3;
+    /// <summary>Gets the time of the renewal. At least two retries fit between it and <see cref="TerminateAt"/>.</summary>
+    public TimeSpan RenewAt => Ttl / 3;
 
     /// <summary>Gets the time when the command receives TERM if no renewal has succeeded.</summary>
-    public TimeSpan Warning => End - Grace;
+    public TimeSpan TerminateAt => KillAt - Grace;
 
     /// <summary>Gets the time by which the command must have exited.</summary>
-    public TimeSpan End => Ttl - Margin;
+    public TimeSpan KillAt => Ttl - Margin;
 
     /// <summary>Gets the delay after a failed renewal.</summary>
-    public TimeSpan Pause => Durations.Clamp(Ttl / 30, TimeSpan.Zero, LongestPause);
+    public TimeSpan RetryDelay => Durations.Clamp(Ttl / 30, TimeSpan.Zero, MaxRetryDelay);
 
     /// <summary>Gets the allowance for the delivery of KILL, clock drift and a late timer: 5% of the TTL, from 10 ms to 1 s.</summary>
-    private TimeSpan Margin => Durations.Clamp(Ttl / 20, LeastMargin, LargestMargin);
+    private TimeSpan Margin => Durations.Clamp(Ttl / 20, MinMargin, MaxMargin);
 
     /// <summary>Returns a third of the TTL, but at most 10 seconds.</summary>
-    public static TimeSpan DefaultGrace(TimeSpan ttl) => Durations.Clamp(ttl / 3, TimeSpan.Zero, LongestDefaultGrace);
+    public static TimeSpan DefaultGrace(TimeSpan ttl) => Durations.Clamp(ttl / 3, TimeSpan.Zero, MaxDefaultGrace);
 
     /// <summary>Returns the maximum grace period that leaves enough time for renewals.</summary>
-    public static TimeSpan LongestGrace(TimeSpan ttl) => ttl / 2;
+    public static TimeSpan MaxGrace(TimeSpan ttl) => ttl / 2;
 }

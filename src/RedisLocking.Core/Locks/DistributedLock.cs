@@ -41,7 +41,7 @@ internal abstract class DistributedLock : IDistributedLock
     public ValueTask<LeaseHandle?> TryAcquireDetachedAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         ThrowIfNegative(wait);
-        ThrowIfAgainstRules(wait);
+        EnforceFlowRules(wait);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LeaseHandle?>(cancellationToken)
             : AcquireDetachedCoreAsync(wait, cancellationToken);
@@ -57,7 +57,7 @@ internal abstract class DistributedLock : IDistributedLock
     public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;
 
     /// <summary>Determines whether a caller that has time left continues to wait after the specified failure of a single call.</summary>
-    public virtual bool WaitsOut(LockUnavailableException failure) => false;
+    public virtual bool ContinuesWaitingAfter(LockUnavailableException failure) => false;
 
     /// <summary>Checks that the current async flow does not hold this lock already.</summary>
     /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>
@@ -68,7 +68,7 @@ internal abstract class DistributedLock : IDistributedLock
     }
 
     /// <summary>Checks the request against the locks that the current async flow holds.</summary>
-    public void ThrowIfAgainstRules(TimeSpan wait)
+    public void EnforceFlowRules(TimeSpan wait)
     {
         CheckRecursion(wait);
         Rules.CheckOrder(this, wait);
@@ -78,8 +78,8 @@ internal abstract class DistributedLock : IDistributedLock
     /// Returns a shared lease for this individual lock if sharing is enabled and the current async flow runs under the lock; otherwise,
     /// null.
     /// </summary>
-    /// <inheritdoc cref="SharedLease.Of" path="/exception"/>
-    public ILockLease? FindShared() => SharesHeld && FlowLeases.FindScoped(this) is { } held ? SharedLease.Of(held, Access, "This call") : null;
+    /// <inheritdoc cref="SharedLease.Create" path="/exception"/>
+    public ILockLease? FindShared() => SharesHeld && FlowLeases.FindScoped(this) is { } held ? SharedLease.Create(held, Access, "This call") : null;
 
     /// <summary>
     /// Returns an array with the shared lease of each lock, or null for a lock that isn't shared. If no lock is shared, the result is null.
@@ -115,7 +115,7 @@ internal abstract class DistributedLock : IDistributedLock
         }
         finally
         {
-            await LockLease.GiveBackAsync(lease).ConfigureAwait(false); // This has no effect if the lease was detached.
+            await LockLease.ReleaseUnusedAsync(lease).ConfigureAwait(false); // This has no effect if the lease was detached.
         }
     }
 
@@ -135,13 +135,13 @@ internal abstract class DistributedLock : IDistributedLock
                 : AcquireSharingAsync(shared, wait, onConflict, cancellationToken);
         }
 
-        ThrowIfAgainstRules(wait);
+        EnforceFlowRules(wait);
         if (Rules.Watch is not { } watch)
             return AcquireUnchecked(wait, onConflict, cancellationToken);
 
-        var site = CallSite.Here();
+        var site = CallSite.Capture();
         if (wait != TimeSpan.Zero) // A request that doesn't wait can't deadlock.
-            watch.RecordRequest(FlowLeases.Of(Rules), Names, site);
+            watch.RecordRequest(FlowLeases.GetHeld(Rules), Names, site);
         return watch.RecordGrantAsync(AcquireUnchecked(wait, onConflict, cancellationToken), site);
     }
 

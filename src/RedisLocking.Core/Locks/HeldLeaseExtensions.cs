@@ -4,7 +4,7 @@ namespace RedisLocking.Core.Locks;
 internal static class HeldLeaseExtensions
 {
     /// <summary>Returns the provider's underlying leases for the individual locks.</summary>
-    public static IReadOnlyList<ILockLease> Singles(this ILockLease lease) => lease.Parts is { Count: > 0 } parts ? [.. parts.SelectMany(Singles)] : [lease];
+    public static IReadOnlyList<ILockLease> Flatten(this ILockLease lease) => lease.Parts is { Count: > 0 } parts ? [.. parts.SelectMany(Flatten)] : [lease];
 
     /// <summary>
     /// Determines whether all locks of the lease are owned by the surrounding async flow or transaction, so that releasing the lease

@@ -52,12 +52,12 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
 
         var owner = middle is [var escaped] ? Uri.UnescapeDataString(escaped) : null;
         return machine == NoMachine
-            ? new LeaseIdText(null, null, owner, Moment(sequence))
-            : new LeaseIdText(machine, processId, owner, Moment(sequence));
+            ? new LeaseIdText(null, null, owner, ParseTime(sequence))
+            : new LeaseIdText(machine, processId, owner, ParseTime(sequence));
     }
 
     // Parses the sequence number, which is the Unix time in microseconds followed by the lock type suffix.
-    private static DateTimeOffset? Moment(string sequence)
+    private static DateTimeOffset? ParseTime(string sequence)
     {
         var digits = sequence.AsSpan();
         if (digits.IndexOfAnyExceptInRange('0', '9') is var end and >= 0)

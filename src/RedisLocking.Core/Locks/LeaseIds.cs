@@ -11,7 +11,7 @@ namespace RedisLocking.Core.Locks;
 /// </summary>
 internal sealed class LeaseIds
 {
-    private const int LongestMachine = 64;
+    private const int MaxMachineNameLength = 64;
     private const int RandomLength = 11;
 
     // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). The first two releases never use this letter in the
@@ -24,7 +24,7 @@ internal sealed class LeaseIds
     private long _sequence;
 
     public LeaseIds(TimeProvider time)
-        : this(time, Machine(), Environment.ProcessId, SendsAlerts + RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength))
+        : this(time, GetSafeMachineName(), Environment.ProcessId, SendsAlerts + RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength))
     {
     }
 
@@ -69,10 +69,10 @@ internal sealed class LeaseIds
         }
     }
 
-    private static string Machine()
+    private static string GetSafeMachineName()
     {
         var name = Environment.MachineName.AsSpan();
-        return string.Create(Math.Min(name.Length, LongestMachine), name, static (safe, machine) =>
+        return string.Create(Math.Min(name.Length, MaxMachineNameLength), name, static (safe, machine) =>
         {
             for (var index = 0; index < safe.Length; index++)
                 safe[index] = char.IsAsciiLetterOrDigit(machine[index]) || machine[index] is '-' or '.' or '_' ? machine[index] : '-';

@@ -9,33 +9,33 @@ namespace RedisLocking.Core.Locks;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan? MinHold)
 {
-    public static LockAccess Of(LockPolicy policy) => new(policy.Mode, policy.Permits, policy.MinHold);
+    public static LockAccess From(LockPolicy policy) => new(policy.Mode, policy.Permits, policy.MinHold);
 
     /// <summary>
     /// Returns the access that a lease provides. A third-party lease exposes only its mode, so it's assumed to satisfy any minimum hold
     /// time.
     /// </summary>
-    public static LockAccess Of(ILockLease lease) =>
-        lease is LockLease own ? own.Access : new((lease as IReadWriteLease)?.Mode ?? LockMode.Exclusive, Permits: 1, LeaseOptions.MaxTtl);
+    public static LockAccess From(ILockLease lease) =>
+        lease is LockLease lockLease ? lockLease.Access : new((lease as IReadWriteLease)?.Mode ?? LockMode.Exclusive, Permits: 1, LeaseOptions.MaxTtl);
 
     /// <summary>Determines whether this access excludes every caller that the requested access would exclude.</summary>
-    public bool Excludes(LockAccess wanted) => Mode switch
+    public bool Excludes(LockAccess requested) => Mode switch
     {
-        LockMode.Write => wanted.Mode != LockMode.Exclusive,
-        LockMode.Read => wanted.Mode == LockMode.Read,
-        _ => wanted.Mode == LockMode.Exclusive && (Permits <= 1 || wanted.Permits > 1),
+        LockMode.Write => requested.Mode != LockMode.Exclusive,
+        LockMode.Read => requested.Mode == LockMode.Read,
+        _ => requested.Mode == LockMode.Exclusive && (Permits <= 1 || requested.Permits > 1),
     };
 
     /// <summary>
     /// Returns the reason why this access doesn't satisfy the requested access, or null if it does. The reason is a clause that completes
     /// an error message, followed by a remedy.
     /// </summary>
-    public string? WhyLessThan(LockAccess wanted)
+    public string? GetInsufficiencyReason(LockAccess requested)
     {
-        if (Mode == LockMode.Read && wanted.Mode == LockMode.Write)
+        if (Mode == LockMode.Read && requested.Mode == LockMode.Write)
             return "it needs the write lock. Acquire the write lock in the outer request.";
-        if (!Excludes(wanted))
+        if (!Excludes(requested))
             return "it requests a different lock type. Use a different name for each lock type.";
-        return wanted.MinHold > (MinHold ?? TimeSpan.Zero) ? $"it needs a MinHold of {wanted.MinHold}. Set at least that MinHold on the outer request." : null;
+        return requested.MinHold > (MinHold ?? TimeSpan.Zero) ? $"it needs a MinHold of {requested.MinHold}. Set at least that MinHold on the outer request." : null;
     }
 }

@@ -3,7 +3,7 @@ namespace RedisLocking.Core.Locks;
 /// <summary>Represents the result of an attempt to acquire a lock: a lease, or a conflict with a suggested retry delay.</summary>
 internal readonly struct LockAttempt
 {
-    private static readonly TimeSpan LongestHint = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromSeconds(1);
 
     // Zero means that there is no suggested delay. The field isn't nullable, to save memory in every waiter.
     private readonly TimeSpan _retryAfter;
@@ -21,24 +21,24 @@ internal readonly struct LockAttempt
 
     public static LockAttempt Granted(ILockLease lease) => new(lease, default);
 
-    public static LockAttempt Conflict(TimeSpan? holderExpiresIn) => new(null, Hint(holderExpiresIn));
+    public static LockAttempt Conflict(TimeSpan? holderExpiresIn) => new(null, GetRetryAfter(holderExpiresIn));
 
     /// <summary>
     /// Returns the suggested retry delay after a conflict. It's at most one second, because a lock is usually released long before its TTL
     /// expires.
     /// </summary>
-    public static TimeSpan Hint(TimeSpan? holderExpiresIn) => holderExpiresIn < LongestHint ? holderExpiresIn.Value : LongestHint;
+    public static TimeSpan GetRetryAfter(TimeSpan? holderExpiresIn) => holderExpiresIn < MaxRetryAfter ? holderExpiresIn.Value : MaxRetryAfter;
 
     /// <summary>Returns the lease. On a conflict, returns null or throws, as <paramref name="onConflict"/> specifies.</summary>
     /// <exception cref="LockConflictException">
     /// The attempt resulted in a conflict, and <paramref name="onConflict"/> is <see cref="OnConflict.Throw"/>.
     /// </exception>
     public ILockLease? ToLease(LockName name, TimeSpan wait, OnConflict onConflict) =>
-        Lease is null && onConflict == OnConflict.Throw ? throw Exception(name, wait) : Lease;
+        Lease is null && onConflict == OnConflict.Throw ? throw CreateException(name, wait) : Lease;
 
     /// <summary>Returns the result of <see cref="ToLease"/> as a completed task, for an attempt that didn't wait.</summary>
     public ValueTask<ILockLease?> ToResult(LockName name, TimeSpan wait, OnConflict onConflict) =>
-        Lease is null && onConflict == OnConflict.Throw ? ValueTask.FromException<ILockLease?>(Exception(name, wait)) : new ValueTask<ILockLease?>(Lease);
+        Lease is null && onConflict == OnConflict.Throw ? ValueTask.FromException<ILockLease?>(CreateException(name, wait)) : new ValueTask<ILockLease?>(Lease);
 
-    private LockConflictException Exception(LockName name, TimeSpan wait) => new(name, wait, RetryAfter);
+    private LockConflictException CreateException(LockName name, TimeSpan wait) => new(name, wait, RetryAfter);
 }

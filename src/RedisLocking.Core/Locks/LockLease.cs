@@ -13,13 +13,13 @@ namespace RedisLocking.Core.Locks;
 /// </summary>
 internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 {
-    private const int Held = 0;
-    private const int IsLost = 1;
-    private const int IsReleased = 2;
-    private const int IsUpgraded = 3;
-    private const int IsDowngraded = 4;
-    private const int IsDetached = 5;
-    private const int IsClosed = 6;
+    private const int StateHeld = 0;
+    private const int StateLost = 1;
+    private const int StateReleased = 2;
+    private const int StateUpgraded = 3;
+    private const int StateDowngraded = 4;
+    private const int StateDetached = 5;
+    private const int StateClosed = 6;
 
     private int _state;
     private CancellationTokenSource? _lost;
@@ -51,7 +51,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         get
         {
             LoseIfExpired();
-            return (Volatile.Read(ref _lost) ?? MakeLost()).Token;
+            return (Volatile.Read(ref _lost) ?? CreateLostSource()).Token;
         }
     }
 
@@ -59,9 +59,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// Gets a cancellation token for calls that share the lease. It behaves like <see cref="Lost"/>, but is also canceled when the lease is
     /// released, detached, upgraded or downgraded.
     /// </summary>
-    public CancellationToken Ended => Lost is { IsCancellationRequested: true } lost ? lost : (Volatile.Read(ref _ended) ?? MakeEnded()).Token;
+    public CancellationToken Ended => Lost is { IsCancellationRequested: true } lost ? lost : (Volatile.Read(ref _ended) ?? CreateEndedSource()).Token;
 
-    public bool IsReplaced => Volatile.Read(ref _state) is IsUpgraded or IsDowngraded or IsDetached;
+    public bool IsReplaced => Volatile.Read(ref _state) is StateUpgraded or StateDowngraded or StateDetached;
 
     public ILockLease Latest => Volatile.Read(ref _succession)?.Latest ?? this;
 
@@ -86,21 +86,21 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>Gets a value indicating whether the lease was not released, lost, detached or replaced.</summary>
-    public bool IsHeld => Volatile.Read(ref _state) == Held;
+    public bool IsHeld => Volatile.Read(ref _state) == StateHeld;
 
     /// <summary>Gets a value indicating whether a detached lease has replaced this lease.</summary>
-    public bool WasDetached => Volatile.Read(ref _state) == IsDetached;
+    public bool WasDetached => Volatile.Read(ref _state) == StateDetached;
 
     /// <summary>Gets a value indicating whether a writer's lease has replaced this lease.</summary>
-    protected bool WasUpgraded => Volatile.Read(ref _state) == IsUpgraded;
+    protected bool WasUpgraded => Volatile.Read(ref _state) == StateUpgraded;
 
     /// <summary>Gets a value indicating whether <see cref="MarkUnused"/> was called for the lease.</summary>
-    protected bool IsGivenBack { get; private set; }
+    protected bool IsUnused { get; private set; }
 
     /// <summary>Gets the reason why the lease was lost, as a clause that completes an error message.</summary>
-    protected abstract string WhyLost { get; }
+    protected abstract string LossReason { get; }
 
-    private bool IsLostOrClosed => Volatile.Read(ref _state) is IsLost or IsClosed;
+    private bool IsLostOrClosed => Volatile.Read(ref _state) is StateLost or StateClosed;
 
     private bool WasReleasedTooLate => Volatile.Read(ref _release)?.Task is { IsCompletedSuccessfully: true, Result: false };
 
@@ -111,38 +111,38 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         LoseIfExpired();
         switch (Volatile.Read(ref _state))
         {
-            case IsLost:
-                throw new LockLostException(Name, $"The lease on lock '{Name}' is lost: {WhyLost}. Another caller might hold the lock.");
-            case IsReleased:
+            case StateLost:
+                throw new LockLostException(Name, $"The lease on lock '{Name}' is lost: {LossReason}. Another caller might hold the lock.");
+            case StateReleased:
                 throw new LockLostException(Name, $"The lease on lock '{Name}' was released.");
-            case IsClosed:
+            case StateClosed:
                 throw new LockLostException(Name, $"The lease on lock '{Name}' is no longer valid, because its session was closed.");
-            case IsUpgraded:
+            case StateUpgraded:
                 throw new LockLostException(Name, $"The lease on lock '{Name}' was upgraded. Use the write lease that replaced it.");
-            case IsDowngraded:
+            case StateDowngraded:
                 throw new LockLostException(Name, $"The lease on lock '{Name}' was downgraded. Use the read lease that replaced it.");
-            case IsDetached:
+            case StateDetached:
                 throw new LockLostException(Name, $"The lease on lock '{Name}' was detached. Use its handle to access the lock.");
         }
     }
 
     public ValueTask<bool> ReleaseAsync()
     {
-        if (Volatile.Read(ref _release) is { } already)
-            return new ValueTask<bool>(already.Task);
+        if (Volatile.Read(ref _release) is { } existingRelease)
+            return new ValueTask<bool>(existingRelease.Task);
 
-        var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (Interlocked.CompareExchange(ref _release, answer, null) is { } earlier)
-            return new ValueTask<bool>(earlier.Task);
+        var completion = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (Interlocked.CompareExchange(ref _release, completion, null) is { } existing)
+            return new ValueTask<bool>(existing.Task);
 
-        var state = Interlocked.CompareExchange(ref _state, IsReleased, Held);
-        if (state == Held)
+        var state = Interlocked.CompareExchange(ref _state, StateReleased, StateHeld);
+        if (state == StateHeld)
             EndByHolder();
-        if (state is IsUpgraded or IsDowngraded or IsDetached)
-            answer.SetResult(true); // The lease held the lock until a new lease or a handle replaced it.
+        if (state is StateUpgraded or StateDowngraded or StateDetached)
+            completion.SetResult(true); // The lease held the lock until a new lease or a handle replaced it.
         else
-            BeginRelease(answer);
-        return new ValueTask<bool>(answer.Task);
+            BeginRelease(completion);
+        return new ValueTask<bool>(completion.Task);
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// <summary>
     /// Disposes a lease that no caller has used. The lock becomes available immediately, regardless of <see cref="LeaseOptions.MinHold"/>.
     /// </summary>
-    public static ValueTask GiveBackAsync(ILockLease unused)
+    public static ValueTask ReleaseUnusedAsync(ILockLease unused)
     {
         MarkUnused(unused);
         return unused.DisposeAsync();
@@ -215,20 +215,20 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     public static void MarkUnused(ILockLease unused)
     {
         foreach (var single in unused is JointLease joint ? joint.Parts : [unused])
-            (single as LockLease)?.IsGivenBack = true;
+            (single as LockLease)?.IsUnused = true;
     }
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
         DetachedTtl.ThrowIfOutOfRange(ttl);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LeaseHandle>(cancellationToken) : DetachAloneAsync(ttl);
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LeaseHandle>(cancellationToken) : DetachSingleAsync(ttl);
     }
 
     public async ValueTask<Detachment> DetachPartAsync(TimeSpan? ttl)
     {
         ThrowIfLost();
         var detachment = await DetachCoreAsync(ttl).ConfigureAwait(false);
-        if (Interlocked.CompareExchange(ref _state, IsDetached, Held) == Held)
+        if (Interlocked.CompareExchange(ref _state, StateDetached, StateHeld) == StateHeld)
         {
             EndByHolder();
             OnDetached();
@@ -246,7 +246,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// code, so it can run under a gate. Afterward, call <see cref="EndExchanged"/> outside the gate.
     /// </summary>
     public bool TryExchange(LockMode mode) =>
-        Interlocked.CompareExchange(ref _state, mode == LockMode.Write ? IsUpgraded : IsDowngraded, Held) == Held;
+        Interlocked.CompareExchange(ref _state, mode == LockMode.Write ? StateUpgraded : StateDowngraded, StateHeld) == StateHeld;
 
     /// <summary>Completes an upgrade or downgrade. Call this method once, after <see cref="TryExchange"/> has returned true.</summary>
     public void EndExchanged() => EndByHolder();
@@ -266,7 +266,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// </summary>
     public void Close()
     {
-        if (Interlocked.CompareExchange(ref _state, IsClosed, Held) != Held)
+        if (Interlocked.CompareExchange(ref _state, StateClosed, StateHeld) != StateHeld)
             return;
 
         SignalLost();
@@ -284,7 +284,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         List<CancellationTokenSource> sources = [];
         foreach (var lease in leases)
         {
-            if (Interlocked.CompareExchange(ref lease._state, lost ? IsLost : IsClosed, Held) != Held)
+            if (Interlocked.CompareExchange(ref lease._state, lost ? StateLost : StateClosed, StateHeld) != StateHeld)
                 continue;
             ended.Add(lease);
             if (Volatile.Read(ref lease._lost) is { } source)
@@ -298,7 +298,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// <summary>
     /// Notifies the provider that the lease was lost or closed. Call this method once for each lease that <see cref="SignalAll"/> returned.
     /// </summary>
-    public void ReportEnd() => OnEnded(lost: Volatile.Read(ref _state) == IsLost);
+    public void ReportEnd() => OnEnded(lost: Volatile.Read(ref _state) == StateLost);
 
     /// <summary>Turns the lease into a detached lease in the store.</summary>
     /// <exception cref="LockLostException">The lease no longer had the lock.</exception>
@@ -313,10 +313,10 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     protected abstract bool IsExpired();
 
     /// <summary>
-    /// Starts releasing the lock in the store, and completes <paramref name="answer"/> with whether the lease still held it. This method is
+    /// Starts releasing the lock in the store, and completes <paramref name="completion"/> with whether the lease still held it. This method is
     /// called once.
     /// </summary>
-    protected abstract void BeginRelease(TaskCompletionSource<bool> answer);
+    protected abstract void BeginRelease(TaskCompletionSource<bool> completion);
 
     /// <summary>Determines whether the provider takes over the release of a disposed lease, so that the holder need not wait.</summary>
     protected virtual bool TryContinueInBackground(Task<bool> release) => false;
@@ -327,7 +327,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// <summary>Marks the lease as lost and cancels <see cref="Lost"/>. Returns false if the lease was no longer held.</summary>
     protected bool Lose()
     {
-        if (Interlocked.CompareExchange(ref _state, IsLost, Held) != Held)
+        if (Interlocked.CompareExchange(ref _state, StateLost, StateHeld) != StateHeld)
             return false;
 
         SignalLost();
@@ -335,7 +335,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         return true;
     }
 
-    private async ValueTask<LeaseHandle> DetachAloneAsync(TimeSpan? ttl)
+    private async ValueTask<LeaseHandle> DetachSingleAsync(TimeSpan? ttl)
     {
         var detachment = await DetachPartAsync(ttl).ConfigureAwait(false);
         return HandleText.Write([detachment.Grant]);
@@ -359,18 +359,18 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     // The state is checked after the source is published, for the same reason as in CreateLostSource.
-    private CancellationTokenSource MakeEnded()
+    private CancellationTokenSource CreateEndedSource()
     {
-        var made = CancellationTokenSource.CreateLinkedTokenSource(Lost);
-        if (Interlocked.CompareExchange(ref _ended, made, null) is { } earlier)
+        var created = CancellationTokenSource.CreateLinkedTokenSource(Lost);
+        if (Interlocked.CompareExchange(ref _ended, created, null) is { } existing)
         {
-            made.Dispose();
-            return earlier;
+            created.Dispose();
+            return existing;
         }
 
         if (!IsHeld)
-            LossThreads.Cancel(made);
-        return made;
+            LossThreads.Cancel(created);
+        return created;
     }
 
     private void SignalLost()
@@ -382,13 +382,13 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     // The source is created on first use, because most holders never read it and it would be the largest part of a lease. This method
     // checks the state after it publishes the source, and a loss checks for the source after it writes the state. Both writes are memory
     // barriers, so at least one side sees the other.
-    private CancellationTokenSource MakeLost()
+    private CancellationTokenSource CreateLostSource()
     {
-        var made = new CancellationTokenSource();
-        if (Interlocked.CompareExchange(ref _lost, made, null) is { } earlier)
-            return earlier;
+        var created = new CancellationTokenSource();
+        if (Interlocked.CompareExchange(ref _lost, created, null) is { } existing)
+            return existing;
         if (IsLostOrClosed)
-            made.Cancel();
-        return made;
+            created.Cancel();
+        return created;
     }
 }

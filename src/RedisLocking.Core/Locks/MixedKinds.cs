@@ -8,7 +8,7 @@ internal static class MixedKinds
 {
     /// <param name="name">The name of the lock.</param>
     /// <param name="heldAs">The lock type that is held, with its article, such as "a mutex".</param>
-    /// <param name="askedFor">The lock type that was requested, with its article.</param>
-    public static LockUnavailableException Exception(LockName name, string heldAs, string askedFor) =>
-        new(name, $"Lock '{name}' is held as {heldAs} and was asked for as {askedFor}: a name stands for one kind of lock.") { IsOtherKind = true };
+    /// <param name="requestedAs">The lock type that was requested, with its article.</param>
+    public static LockUnavailableException CreateException(LockName name, string heldAs, string requestedAs) =>
+        new(name, $"Lock '{name}' is held as {heldAs} and was asked for as {requestedAs}: a name stands for one kind of lock.") { IsOtherKind = true };
 }

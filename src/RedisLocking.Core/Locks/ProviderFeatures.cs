@@ -11,7 +11,7 @@ internal sealed class ProviderFeatures
 {
     public ILockAdministration? Administration { get; init; }
 
-    public IAnswerStore? Answers { get; init; }
+    public IAnswerStore? ResponseStore { get; init; }
 
     public IJobRecords? Jobs { get; init; }
 
@@ -25,7 +25,7 @@ internal sealed class ProviderFeatures
     public bool IsInRedis { get; init; }
 
     /// <summary>Gets the maximum TTL that the provider allows. A restart hold-off reduces it.</summary>
-    public TimeSpan LongestTtl { get; init; } = LeaseOptions.MaxTtl;
+    public TimeSpan MaxTtl { get; init; } = LeaseOptions.MaxTtl;
 
     /// <summary>
     /// Gets a delegate that allows Redis servers that only a legacy library has used to grant locks immediately. The value is null if they
@@ -34,7 +34,7 @@ internal sealed class ProviderFeatures
     public Action? ExpectUnusedServers { get; init; }
 
     /// <summary>Returns the features of a built-in provider, even if it's wrapped. A third-party provider has no features.</summary>
-    public static ProviderFeatures Of(ILockProvider locks) => Find<ProviderFeatures>(locks) ?? new ProviderFeatures();
+    public static ProviderFeatures From(ILockProvider locks) => Find<ProviderFeatures>(locks) ?? new ProviderFeatures();
 
     /// <summary>Gets a feature by its type. A wrapper or third-party provider can supply its own implementation of a public feature.</summary>
     public static T? Find<T>(ILockProvider locks)
@@ -47,6 +47,6 @@ internal sealed class ProviderFeatures
             return this;
         if (type == typeof(ILockAdministration))
             return Administration;
-        return type == typeof(IAnswerStore) ? Answers : null;
+        return type == typeof(IAnswerStore) ? ResponseStore : null;
     }
 }

@@ -21,8 +21,8 @@ internal static class SessionText
         new($"The lease on lock '{name}' belongs to a session, which is bound to its process, so it cannot be detached. Acquire the lock without a session.");
 
     /// <param name="name">The requested lock.</param>
-    /// <param name="why">The reason, as a clause that completes an error message.</param>
+    /// <param name="reason">The reason, as a clause that completes an error message.</param>
     /// <param name="innerException">The exception that revealed the loss, if there is one.</param>
-    public static LockLostException Lost(LockName name, string why, Exception? innerException = null) =>
-        new(name, $"Lock '{name}' cannot be acquired, because its session is lost: {why}. Open a new session.", innerException);
+    public static LockLostException Lost(LockName name, string reason, Exception? innerException = null) =>
+        new(name, $"Lock '{name}' cannot be acquired, because its session is lost: {reason}. Open a new session.", innerException);
 }

@@ -4,11 +4,11 @@ namespace RedisLocking.Core.Locks;
 /// Wraps a lease of the surrounding async flow or transaction so that a nested call can share it. The nested call can't release the lock.
 /// </summary>
 /// <param name="owned">The lease to share.</param>
-/// <param name="giveBack">A delegate that is called once instead of releasing the lease.</param>
-internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = null) : ILockLease
+/// <param name="onReturn">A delegate that is called once instead of releasing the lease.</param>
+internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = null) : ILockLease
 {
-    private readonly bool _isBorrowed = giveBack is not null;
-    private Func<ValueTask>? _giveBack = giveBack;
+    private readonly bool _isBorrowed = onReturn is not null;
+    private Func<ValueTask>? _onReturn = onReturn;
 
     public LockName Name => owned.Name;
 
@@ -22,29 +22,29 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
     /// Gets the loss token. The surrounding flow can release its lease while the nested call is still running, which also cancels this
     /// token. A transaction holds its lease until the nested call returns it.
     /// </summary>
-    public CancellationToken Lost => !_isBorrowed && owned is LockLease own ? own.Ended : owned.Lost;
+    public CancellationToken Lost => !_isBorrowed && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
     /// <summary>Shares a lease that the flow runs under, or the one that has replaced it.</summary>
-    /// <inheritdoc cref="ThrowIfLess"/>
+    /// <inheritdoc cref="ThrowIfInsufficient"/>
     /// <exception cref="LockLostException">The lease is no longer valid.</exception>
-    public static SharedLease Of(ILockLease held, LockAccess wanted, string caller)
+    public static SharedLease Create(ILockLease held, LockAccess requested, string caller)
     {
         var latest = held.Latest();
-        ThrowIfLess(latest, wanted, caller);
+        ThrowIfInsufficient(latest, requested, caller);
         latest.ThrowIfLost();
         return new SharedLease(latest);
     }
 
     /// <param name="held">The lease of an individual lock.</param>
-    /// <param name="wanted">The access that the nested call requests.</param>
+    /// <param name="requested">The access that the nested call requests.</param>
     /// <param name="caller">A description of the nested call, as the subject of a sentence.</param>
     /// <exception cref="LockHeldByFlowException">The lease doesn't provide the requested access.</exception>
-    public static void ThrowIfLess(ILockLease held, LockAccess wanted, string caller)
+    public static void ThrowIfInsufficient(ILockLease held, LockAccess requested, string caller)
     {
-        if (LockAccess.Of(held.Singles()[0]).WhyLessThan(wanted) is { } why)
-            throw new LockHeldByFlowException(held.Name, $"{caller} cannot share that lease, because {why}");
+        if (LockAccess.From(held.Flatten()[0]).GetInsufficiencyReason(requested) is { } reason)
+            throw new LockHeldByFlowException(held.Name, $"{caller} cannot share that lease, because {reason}");
     }
 
     public void ThrowIfLost() => owned.ThrowIfLost();
@@ -55,7 +55,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
         return !Lost.IsCancellationRequested;
     }
 
-    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _giveBack, null)?.Invoke() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _onReturn, null)?.Invoke() ?? ValueTask.CompletedTask;
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         throw new InvalidOperationException($"The lease on lock '{Name}' is shared with the surrounding flow or transaction, so this call cannot detach it.");

@@ -27,12 +27,12 @@ internal static class UpgradeGuard
         ThrowIfMinHold(lease, "downgraded");
     }
 
-    private static void ThrowIfMinHold(IReadWriteLease lease, string what)
+    private static void ThrowIfMinHold(IReadWriteLease lease, string operation)
     {
         if (lease is LockLease { Access.MinHold: not null })
         {
             throw new NotSupportedException(
-                $"The lease on lock '{lease.Name}' has a MinHold, which applies to one mode, so it cannot be {what}. "
+                $"The lease on lock '{lease.Name}' has a MinHold, which applies to one mode, so it cannot be {operation}. "
                 + "Acquire the lock without MinHold, or directly in the required mode.");
         }
     }

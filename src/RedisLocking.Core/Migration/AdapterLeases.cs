@@ -8,5 +8,5 @@ internal static class AdapterLeases
 {
     /// <summary>Returns the lease that a RedisLocking provider created, or null if the application implements or wraps the lease.</summary>
     public static LockLease? FindProviderLease(this ILockLease lease) =>
-        lease is TogetherLease together ? together.Ours.FindProviderLease() : lease as LockLease;
+        lease is TogetherLease together ? together.Inner.FindProviderLease() : lease as LockLease;
 }

@@ -12,8 +12,8 @@ namespace RedisLocking.Core.Migration;
 /// </summary>
 internal static class OldNames
 {
-    private const string Mark = "~redislocking-sha256:";
-    private const int KeptLength = 64;
+    private const string HashMarker = "~redislocking-sha256:";
+    private const int MaxPrefixLength = 64;
 
     // With TogetherWith, the old library must receive the same string that other application instances pass to it.
     private static readonly ConditionalWeakTable<LockName, string> Originals = [];
@@ -22,21 +22,21 @@ internal static class OldNames
     {
         // Leave a valid name unchanged even if it looks like a hashed name, for compatibility with released versions of the adapters.
         // At worst, two names map to the same lock.
-        var isWellFormed = text.Length > 0 && ValidLength(text) == text.Length;
+        var isWellFormed = text.Length > 0 && GetValidLength(text) == text.Length;
         if (isWellFormed && Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes)
             return new LockName(text);
 
-        var prefix = text.AsSpan(0, Math.Min(text.Length, KeptLength));
-        var name = new LockName(string.Concat(prefix[..ValidLength(prefix)], Mark, Hash(text)));
+        var prefix = text.AsSpan(0, Math.Min(text.Length, MaxPrefixLength));
+        var name = new LockName(string.Concat(prefix[..GetValidLength(prefix)], HashMarker, ComputeHash(text)));
         Originals.Add(name, text);
         return name;
     }
 
     /// <summary>Returns the string from which <see cref="ToLockName"/> created the name.</summary>
-    public static string TextOf(LockName name) => Originals.TryGetValue(name, out var text) ? text : name.Value;
+    public static string GetOriginalName(LockName name) => Originals.TryGetValue(name, out var text) ? text : name.Value;
 
     /// <summary>Returns the number of characters before the first unpaired surrogate, or the full length if there is none.</summary>
-    private static int ValidLength(ReadOnlySpan<char> text)
+    private static int GetValidLength(ReadOnlySpan<char> text)
     {
         var length = text.IndexOfAnyInRange('\uD800', '\uDFFF');
         if (length < 0)
@@ -47,7 +47,7 @@ internal static class OldNames
     }
 
     // Hashes the UTF-16 code units, because UTF-8 encoding would map all unpaired surrogates to the same character.
-    private static string Hash(string text)
+    private static string ComputeHash(string text)
     {
         var bytes = new byte[text.Length * sizeof(char)];
         for (var index = 0; index < text.Length; index++)

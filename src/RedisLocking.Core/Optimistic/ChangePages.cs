@@ -16,7 +16,7 @@ internal static class ChangePages
     /// <param name="changes">The changes of the range.</param>
     /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
     /// <param name="hasMore">Whether there are changes after that.</param>
-    public static ChangePage OfRead(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore) =>
+    public static ChangePage CreateForRead(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore) =>
         new(changes, hasMore) { Position = changes is [.., var last] && last.Position.Revision == reached.Revision ? last.Position : reached };
 
     /// <summary>Creates the next page of a watch, or returns null if there are no changes and it's too early to report a new position.</summary>
@@ -24,10 +24,10 @@ internal static class ChangePages
     /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
     /// <param name="hasMore">Whether there are changes after that.</param>
     /// <param name="reported">The position of the previous page, which is updated to the position of the returned page.</param>
-    public static ChangePage? OfWatch(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore, ref ChangePosition reported)
+    public static ChangePage? CreateForWatch(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore, ref ChangePosition reported)
     {
-        var pause = reported.IsChange() ? MicrosecondsAfterChange : MicrosecondsBetweenPositions;
-        if (changes.Count == 0 && (!reached.IsEndOfRevision() || reached.Revision - reported.Revision < pause))
+        var minInterval = reported.IsChange() ? MicrosecondsAfterChange : MicrosecondsBetweenPositions;
+        if (changes.Count == 0 && (!reached.IsEndOfRevision() || reached.Revision - reported.Revision < minInterval))
             return null;
         reported = changes is [.., var last] ? last.Position : reached;
         return new ChangePage(changes, hasMore) { Position = reported };

@@ -25,12 +25,12 @@ internal static class ChangePositions
     public static bool IsEndOfRevision(this ChangePosition position) => position.Number >= AfterLastChange;
 
     /// <summary>Returns a change that the history contained when the position was issued, or null if the position doesn't imply one.</summary>
-    public static ChangePosition? Witness(this ChangePosition position)
+    public static ChangePosition? GetWitness(this ChangePosition position)
     {
         if (position.IsChange())
             return position;
         return position.Number == AfterLastChange ? position with { Number = 1 } : null;
     }
 
-    private static int Compare(ChangePosition one, ChangePosition other) => (one.Revision, one.Number).CompareTo((other.Revision, other.Number));
+    private static int Compare(ChangePosition position, ChangePosition other) => (position.Revision, position.Number).CompareTo((other.Revision, other.Number));
 }

@@ -10,7 +10,7 @@ internal static class EntryNames
     /// Returns the group of a key, or null if it has none. Like a Redis Cluster hash tag, the group is the text in the first pair of
     /// braces.
     /// </summary>
-    public static string? GroupOf(string key)
+    public static string? FindGroup(string key)
     {
         var open = key.IndexOf('{', StringComparison.Ordinal);
         var close = open < 0 ? -1 : key.IndexOf('}', open + 1);
@@ -18,7 +18,7 @@ internal static class EntryNames
     }
 
     /// <exception cref="ArgumentException">The name isn't a valid sequence name.</exception>
-    public static void ThrowIfNoName(string name)
+    public static void ThrowIfInvalidSequenceName(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
         var bytes = Encoding.UTF8.GetByteCount(name);

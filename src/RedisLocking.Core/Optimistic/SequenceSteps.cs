@@ -24,7 +24,7 @@ internal static class SequenceSteps
             throw new ArgumentOutOfRangeException(nameof(number), number, $"The sequence '{name}' has the range {options}.");
     }
 
-    public static ArgumentOutOfRangeException Outside(SequenceOptions options, string name, long next, long amount) => new(
+    public static ArgumentOutOfRangeException CreateOutOfRangeException(SequenceOptions options, string name, long next, long amount) => new(
         nameof(amount), amount,
         string.Create(
             CultureInfo.InvariantCulture,
@@ -32,17 +32,17 @@ internal static class SequenceSteps
             + $"and adding {amount} would move it {(amount < 0 ? "below its minimum" : "above its maximum")} ({options}). Nothing was changed."));
 
     /// <exception cref="ArgumentException">The range is empty, so it wasn't returned by a sequence.</exception>
-    public static void ThrowIfNone(SequenceRange numbers)
+    public static void ThrowIfEmpty(SequenceRange numbers)
     {
         if (numbers.Count == 0)
             throw new ArgumentException("The range is empty. Pass a range that NextAsync returned.", nameof(numbers));
     }
 
     /// <summary>Returns the next number after an allocation, or null if there aren't enough numbers.</summary>
-    public static long? After(SequenceOptions range, long next, int count)
+    public static long? Advance(SequenceOptions range, long next, int count)
     {
         if (range.Cycle)
-            return count <= range.Size ? Wrapped(range, next + count) : null;
+            return count <= range.Size ? Wrap(range, next + count) : null;
         return next + count <= range.Maximum + 1 ? next + count : null;
     }
 
@@ -54,20 +54,20 @@ internal static class SequenceSteps
         !range.Cycle && numbers.First >= range.Minimum && numbers.First + numbers.Count == next;
 
     /// <summary>Creates the exception for a sequence that doesn't have enough numbers left.</summary>
-    public static Exception TooFew(SequenceOptions range, string name, long next, int count)
+    public static Exception CreateExhaustedException(SequenceOptions range, string name, long next, int count)
     {
         ThrowIfMoreThanRange(range, name, count);
         return new SequenceExhaustedException(name, range.Maximum - next + 1, count, range);
     }
 
     /// <summary>Moves the next number into the range. It can be outside the range if it was set while a different range applied.</summary>
-    public static long Within(SequenceOptions range, long next) =>
+    public static long ClampToRange(SequenceOptions range, long next) =>
         range.Cycle && next > range.Maximum ? range.Minimum : Math.Clamp(next, range.Minimum, range.Maximum + 1);
 
     /// <summary>
     /// Wraps the next number of a cycling sequence around to the minimum. For other sequences, the number is unchanged, and the maximum
     /// plus one means that the sequence is exhausted.
     /// </summary>
-    public static long Wrapped(SequenceOptions options, long next) =>
+    public static long Wrap(SequenceOptions options, long next) =>
         options.Cycle && next > options.Maximum ? next - options.Size : next;
 }

@@ -7,5 +7,5 @@ internal static class OptionsName
     /// Returns the options name for a service key. If the key isn't a string, the name includes its type, to distinguish keys that have the
     /// same string representation.
     /// </summary>
-    public static string Of(object key) => key as string ?? $"{key.GetType()}:{key}";
+    public static string FromKey(object key) => key as string ?? $"{key.GetType()}:{key}";
 }

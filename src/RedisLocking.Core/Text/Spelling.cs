@@ -7,13 +7,13 @@ internal static class Spelling
     /// Returns the only name that differs just by case, or else the only name that differs by one or two letters, or null if there is no
     /// match or more than one.
     /// </summary>
-    public static string? Closest(string written, IReadOnlyCollection<string> names)
+    public static string? FindClosest(string written, IReadOnlyCollection<string> names)
     {
         var sameButCase = names.Where(name => string.Equals(name, written, StringComparison.OrdinalIgnoreCase)).ToList();
         if (sameButCase.Count > 0)
             return sameButCase.Count == 1 ? sameButCase[0] : null;
 
-        var near = names.Where(name => Edits(written, name) <= MaxEdits(Math.Min(name.Length, written.Length))).ToList();
+        var near = names.Where(name => GetEditDistance(written, name) <= MaxEdits(Math.Min(name.Length, written.Length))).ToList();
         return near.Count == 1 ? near[0] : null;
     }
 
@@ -21,16 +21,16 @@ internal static class Spelling
     private static int MaxEdits(int length) => length switch { < 2 => 0, < 4 => 1, _ => 2 };
 
     // Computes the Levenshtein distance row by row.
-    private static int Edits(string one, string other)
+    private static int GetEditDistance(string source, string target)
     {
-        var row = Enumerable.Range(0, other.Length + 1).ToArray();
-        for (var i = 1; i <= one.Length; i++)
+        var row = Enumerable.Range(0, target.Length + 1).ToArray();
+        for (var i = 1; i <= source.Length; i++)
         {
             var diagonal = row[0];
             row[0] = i;
-            for (var j = 1; j <= other.Length; j++)
+            for (var j = 1; j <= target.Length; j++)
             {
-                var same = char.ToUpperInvariant(one[i - 1]) == char.ToUpperInvariant(other[j - 1]);
+                var same = char.ToUpperInvariant(source[i - 1]) == char.ToUpperInvariant(target[j - 1]);
                 var substitution = diagonal + (same ? 0 : 1);
                 var insertionOrDeletion = Math.Min(row[j], row[j - 1]) + 1;
                 diagonal = row[j];
@@ -38,6 +38,6 @@ internal static class Spelling
             }
         }
 
-        return row[other.Length];
+        return row[target.Length];
     }
 }

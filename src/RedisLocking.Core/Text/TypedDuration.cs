@@ -10,7 +10,7 @@ internal static class TypedDuration
     public const string Form = "a number and a unit, such as \"250ms\", \"30s\", \"5m\" or \"24h\"";
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
-    private static readonly SearchValues<char> EndsOfUnits = SearchValues.Create(" 0123456789.");
+    private static readonly SearchValues<char> UnitTerminators = SearchValues.Create(" 0123456789.");
 
     // This limit is longer than any wait or TTL, but small enough that adding a few durations can't overflow.
     public static readonly TimeSpan MaxValue = TimeSpan.FromDays(1000);
@@ -35,7 +35,7 @@ internal static class TypedDuration
         var rest = text.Trim();
         if (rest is "0")
             return true;
-        var before = TimeSpan.MaxValue;
+        var previousUnit = TimeSpan.MaxValue;
         var sum = TimeSpan.Zero;
         do
         {
@@ -43,13 +43,13 @@ internal static class TypedDuration
             if (end <= 0 || !decimal.TryParse(rest[..end], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
                 return false;
             rest = rest[end..].TrimStart();
-            if (TakeUnit(ref rest) is not { } unit)
+            if (ReadUnit(ref rest) is not { } unit)
                 return false;
             var hasMisplacedFraction = !rest.IsEmpty && !decimal.IsInteger(number);
-            if (unit >= before || hasMisplacedFraction)
+            if (unit >= previousUnit || hasMisplacedFraction)
                 return false;
             sum += number < MaxValue.Ticks / unit.Ticks ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : MaxValue;
-            before = unit;
+            previousUnit = unit;
         }
         while (!rest.IsEmpty);
 
@@ -57,9 +57,9 @@ internal static class TypedDuration
         return true;
     }
 
-    private static TimeSpan? TakeUnit(ref ReadOnlySpan<char> text)
+    private static TimeSpan? ReadUnit(ref ReadOnlySpan<char> text)
     {
-        var end = text.IndexOfAny(EndsOfUnits);
+        var end = text.IndexOfAny(UnitTerminators);
         var name = end < 0 ? text : text[..end];
         text = text[name.Length..].TrimStart();
         foreach (var (unit, length) in Units)

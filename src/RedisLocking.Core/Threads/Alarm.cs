@@ -4,8 +4,8 @@ namespace RedisLocking.Core.Threads;
 internal sealed class Alarm : IDisposable
 {
     // A timer supports at most 49 days. A due time below the timer's resolution could fire early repeatedly.
-    private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
-    private static readonly TimeSpan ShortestTimer = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MaxDueTime = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MinDueTime = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeProvider _time;
     private readonly long _since;
@@ -19,19 +19,19 @@ internal sealed class Alarm : IDisposable
         _since = since;
         _span = span;
         _callback = callback;
-        _timer = ThreadTimer.Create(time, static alarm => ((Alarm)alarm!).CallBackOrWait(), this);
+        _timer = ThreadTimer.Create(time, static alarm => ((Alarm)alarm!).InvokeOrReschedule(), this);
     }
 
-    public void Start() => CallBackOrWait();
+    public void Start() => InvokeOrReschedule();
 
     public void Dispose() => _timer.Dispose();
 
-    private void CallBackOrWait()
+    private void InvokeOrReschedule()
     {
         var remaining = _span - _time.GetElapsedTime(_since);
         if (remaining <= TimeSpan.Zero)
             _callback();
         else
-            _timer.Change(TimeSpan.FromTicks(Math.Clamp(remaining.Ticks, ShortestTimer.Ticks, LongestTimer.Ticks)), Timeout.InfiniteTimeSpan);
+            _timer.Change(TimeSpan.FromTicks(Math.Clamp(remaining.Ticks, MinDueTime.Ticks, MaxDueTime.Ticks)), Timeout.InfiniteTimeSpan);
     }
 }

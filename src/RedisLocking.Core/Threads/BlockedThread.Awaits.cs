@@ -17,9 +17,9 @@ internal sealed partial class BlockedThread
         if (Current is not { } thread)
             return Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-        var turn = new TaskCompletionSource();
-        thread.Post(static turn => ((TaskCompletionSource)turn!).SetResult(), turn);
-        return turn.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var completion = new TaskCompletionSource();
+        thread.Post(static completion => ((TaskCompletionSource)completion!).SetResult(), completion);
+        return completion.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
     /// <summary>Queues the work to the current blocked thread, or to the thread pool if there is none.</summary>
@@ -72,8 +72,8 @@ internal sealed partial class BlockedThread
         }
     }
 
-    internal readonly ref struct Captured(SynchronizationContext? former)
+    internal readonly ref struct Captured(SynchronizationContext? previous)
     {
-        public void Dispose() => SetSynchronizationContext(former);
+        public void Dispose() => SetSynchronizationContext(previous);
     }
 }

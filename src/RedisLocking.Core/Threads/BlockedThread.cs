@@ -25,7 +25,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     private static readonly HashSet<BlockedThread> Sleeping = [];
 
     /// <summary>The shared queue for work that any blocked thread can run.</summary>
-    private static readonly BlockedThread Any = new(threadId: 0);
+    private static readonly BlockedThread Shared = new(threadId: 0);
 
     [ThreadStatic]
     private static BlockedThread? _current;
@@ -34,7 +34,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _work = new();
     private readonly int _threadId;
     private TaskCompletionSource? _wake;
-    private bool _isAnswered;
+    private bool _isCompleted;
     private bool _hasLeft;
 
     private BlockedThread(int threadId) => _threadId = threadId;
@@ -49,7 +49,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         {
             if (Volatile.Read(ref _count) == 0)
                 return null;
-            return _current ?? (TimeCritical.IsActive ? Any : null);
+            return _current ?? (TimeCritical.IsActive ? Shared : null);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     public static T Wait<T>(Func<ValueTask<T>> call)
     {
         var outer = _current;
-        var callers = SynchronizationContext.Current;
+        var callerContext = SynchronizationContext.Current;
         var thread = _current = new BlockedThread(Environment.CurrentManagedThreadId);
         Interlocked.Increment(ref _count);
 
@@ -71,7 +71,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         }
         finally
         {
-            SetSynchronizationContext(callers);
+            SetSynchronizationContext(callerContext);
             _current = outer;
             Interlocked.Decrement(ref _count);
             thread.Leave();
@@ -90,13 +90,13 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         TaskCompletionSource? wake;
         lock (Gate)
         {
-            owner = _hasLeft ? Any : this;
+            owner = _hasLeft ? Shared : this;
             owner._work.Enqueue((d, state));
             wake = owner.TakeWake_NeedsGate();
         }
 
         wake?.SetResult();
-        if (wake is null || owner == Any)
+        if (wake is null || owner == Shared)
             ThreadPool.UnsafeQueueUserWorkItem(owner, preferLocal: false);
     }
 
@@ -110,25 +110,25 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         }
 
         // This might have been the last available thread pool thread, so post further work to the blocked thread again.
-        _current = this == Any ? null : this;
-        using (StandInIf(this == Any))
+        _current = this == Shared ? null : this;
+        using (StandInIf(this == Shared))
             work.Callback(work.State);
         _current = null;
     }
 
     private T WorkUntil<T>(ValueTask<T> call)
     {
-        var answer = call.GetAwaiter();
-        if (answer.IsCompleted)
-            return answer.GetResult();
+        var awaiter = call.GetAwaiter();
+        if (awaiter.IsCompleted)
+            return awaiter.GetResult();
 
         using (Capture())
-            answer.UnsafeOnCompleted(OnAnswered);
+            awaiter.UnsafeOnCompleted(OnCompleted);
         while (TryWork())
         {
         }
 
-        return answer.GetResult();
+        return awaiter.GetResult();
     }
 
     /// <summary>Runs one work item, or sleeps until one might be available. Returns false when the call has completed.</summary>
@@ -138,9 +138,9 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         Task? woken = null;
         lock (Gate)
         {
-            if (_isAnswered)
+            if (_isCompleted)
                 return false;
-            if (!_work.TryDequeue(out work) && !Any._work.TryDequeue(out work))
+            if (!_work.TryDequeue(out work) && !Shared._work.TryDequeue(out work))
             {
                 _wake = new TaskCompletionSource();
                 woken = _wake.Task;
@@ -156,12 +156,12 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         return true;
     }
 
-    private void OnAnswered()
+    private void OnCompleted()
     {
         TaskCompletionSource? wake;
         lock (Gate)
         {
-            _isAnswered = true;
+            _isCompleted = true;
             wake = TakeWake_NeedsGate();
         }
 
@@ -171,27 +171,27 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     private void Leave()
     {
         TaskCompletionSource? next;
-        (SendOrPostCallback Callback, object? State)[] left;
+        (SendOrPostCallback Callback, object? State)[] remainingWork;
         lock (Gate)
         {
             _hasLeft = true;
             Sleeping.Remove(this);
-            left = _work.ToArray();
+            remainingWork = _work.ToArray();
             _work.Clear();
 
             // This thread might have been woken for shared work, so wake another thread instead.
-            next = Any._work.Count > 0 ? Any.TakeWake_NeedsGate() : null;
+            next = Shared._work.Count > 0 ? Shared.TakeWake_NeedsGate() : null;
         }
 
         next?.SetResult();
-        foreach (var (callback, state) in left)
+        foreach (var (callback, state) in remainingWork)
             Post(callback, state);
     }
 
     /// <summary>Returns the signal that wakes a thread for this object's work, or null if no suitable thread is sleeping.</summary>
     private TaskCompletionSource? TakeWake_NeedsGate()
     {
-        var thread = this == Any ? Sleeping.FirstOrDefault() : this;
+        var thread = this == Shared ? Sleeping.FirstOrDefault() : this;
         if (thread is null)
             return null;
 

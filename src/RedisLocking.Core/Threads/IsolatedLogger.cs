@@ -18,8 +18,8 @@ internal sealed partial class IsolatedLogger : ILogger
         _queue = new TelemetryQueue(count => LinesDropped(this, count));
     }
 
-    /// <inheritdoc cref="TelemetryQueue.EmptiedAsync"/>
-    public Task FlushAsync() => _queue.EmptiedAsync();
+    /// <inheritdoc cref="TelemetryQueue.WaitUntilEmptyAsync"/>
+    public Task FlushAsync() => _queue.WaitUntilEmptyAsync();
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => _inner.BeginScope(state);

@@ -11,7 +11,7 @@ namespace RedisLocking.Core.Threads;
 internal static class LossThreads
 {
     // Each blocked callback occupies a thread. Above this number, callbacks run on the thread pool.
-    private const int Most = 64;
+    private const int MaxThreads = 64;
 
     private const int IdleMilliseconds = 10_000;
 
@@ -21,7 +21,7 @@ internal static class LossThreads
     private static int _sleeping;
 
     // The threads that are not in a callback. A thread adds itself before it waits for the gate.
-    private static int _free;
+    private static int _available;
 
     /// <summary>Cancels the tokens. Returns when they are canceled, and does not wait for their callbacks.</summary>
     public static void Cancel(params ReadOnlySpan<CancellationTokenSource> sources)
@@ -30,7 +30,7 @@ internal static class LossThreads
         {
             foreach (var source in sources)
                 Waiting.Enqueue(source);
-            CallThread_NeedsGate();
+            EnsureThread_NeedsGate();
         }
 
         foreach (var source in sources)
@@ -44,9 +44,9 @@ internal static class LossThreads
     /// Ensures that a thread is available for the queued tokens. If no thread can be started, cancels them here and lets the thread pool
     /// run the callbacks.
     /// </summary>
-    private static void CallThread_NeedsGate()
+    private static void EnsureThread_NeedsGate()
     {
-        if (Waiting.Count == 0 || Volatile.Read(ref _free) > _sleeping)
+        if (Waiting.Count == 0 || Volatile.Read(ref _available) > _sleeping)
             return;
 
         if (_sleeping > 0)
@@ -62,7 +62,7 @@ internal static class LossThreads
 
     private static bool TryStart_NeedsGate()
     {
-        if (_threads == Most)
+        if (_threads == MaxThreads)
             return false;
         try
         {
@@ -75,7 +75,7 @@ internal static class LossThreads
         }
 
         _threads++;
-        Interlocked.Increment(ref _free);
+        Interlocked.Increment(ref _available);
         return true;
     }
 
@@ -92,7 +92,7 @@ internal static class LossThreads
                 ApplicationErrors.Report(errors);
             }
 
-            Interlocked.Increment(ref _free);
+            Interlocked.Increment(ref _available);
         }
     }
 
@@ -102,13 +102,13 @@ internal static class LossThreads
         lock (Gate)
         {
             _sleeping++;
-            for (var isCalled = true; isCalled && Waiting.Count == 0;)
-                isCalled = Monitor.Wait(Gate, IdleMilliseconds);
+            for (var isSignaled = true; isSignaled && Waiting.Count == 0;)
+                isSignaled = Monitor.Wait(Gate, IdleMilliseconds);
             _sleeping--;
 
-            Interlocked.Decrement(ref _free);
+            Interlocked.Decrement(ref _available);
             if (Waiting.TryDequeue(out var next))
-                CallThread_NeedsGate();
+                EnsureThread_NeedsGate();
             else
                 _threads--;
             return next;

@@ -38,7 +38,7 @@ internal sealed class TelemetryQueue(Action<long>? onDropped = null) : IThreadPo
     }
 
     /// <summary>Returns a task that completes when all items have been delivered.</summary>
-    public Task EmptiedAsync() => Volatile.Read(ref _emptied)?.Task ?? Task.CompletedTask;
+    public Task WaitUntilEmptyAsync() => Volatile.Read(ref _emptied)?.Task ?? Task.CompletedTask;
 
     void IThreadPoolWorkItem.Execute()
     {

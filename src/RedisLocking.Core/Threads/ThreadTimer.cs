@@ -6,12 +6,12 @@ namespace RedisLocking.Core.Threads;
 /// </summary>
 internal sealed class ThreadTimer : ITimer
 {
-    private readonly TimerCallback _ring;
+    private readonly TimerCallback _callback;
     private readonly object? _state;
 
-    private ThreadTimer(TimerCallback ring, object? state)
+    private ThreadTimer(TimerCallback callback, object? state)
     {
-        _ring = ring;
+        _callback = callback;
         _state = state;
     }
 
@@ -28,10 +28,10 @@ internal sealed class ThreadTimer : ITimer
     /// Creates a timer that isn't set yet. If <paramref name="time"/> isn't the system clock, the timer is created by that time provider.
     /// </summary>
     /// <param name="time">The clock.</param>
-    /// <param name="ring">Called when the timer fires. It must be short, must not throw, and must not call user code.</param>
-    /// <param name="state">The argument of <paramref name="ring"/>.</param>
-    public static ITimer Create(TimeProvider time, TimerCallback ring, object? state) =>
-        time == TimeProvider.System ? new ThreadTimer(ring, state) : time.CreateTimer(ring, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    /// <param name="callback">Called when the timer fires. It must be short, must not throw, and must not call user code.</param>
+    /// <param name="state">The argument of <paramref name="callback"/>.</param>
+    public static ITimer Create(TimeProvider time, TimerCallback callback, object? state) =>
+        time == TimeProvider.System ? new ThreadTimer(callback, state) : time.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">A period was passed.</exception>
@@ -51,5 +51,5 @@ internal sealed class ThreadTimer : ITimer
         return ValueTask.CompletedTask;
     }
 
-    public void Ring() => _ring(_state);
+    public void Fire() => _callback(_state);
 }

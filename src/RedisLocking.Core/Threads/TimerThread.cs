@@ -5,8 +5,8 @@ internal static class TimerThread
 {
     private static readonly object Gate = new();
     private static readonly long Start = TimeProvider.System.GetTimestamp();
-    private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(static (one, other) =>
-        one.Due == other.Due ? one.Number.CompareTo(other.Number) : Nullable.Compare(one.Due, other.Due)));
+    private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(static (left, right) =>
+        left.Due == right.Due ? left.Number.CompareTo(right.Number) : Nullable.Compare(left.Due, right.Due)));
 
     private static long _lastNumber;
     private static bool _isStarted;
@@ -45,7 +45,7 @@ internal static class TimerThread
     {
         using var critical = TimeCritical.Enter();
         while (true)
-            WaitForNext().Ring();
+            WaitForNext().Fire();
     }
 
     private static ThreadTimer WaitForNext()

@@ -56,7 +56,7 @@ public static class DistributedLockServiceCollectionExtensions
     private static DistributedSynchronizationProvider CreateAdapter(IServiceProvider services, LeaseOptions? options)
     {
         var locks = services.GetRequiredService<ILockProvider>();
-        return new DistributedSynchronizationProvider(locks, options, RedisProviders.SelectClock(locks, services));
+        return new DistributedSynchronizationProvider(locks, options, AdapterProviders.SelectClock(locks, services));
     }
 
     private static DistributedSynchronizationProvider GetAdapter(IServiceProvider services) =>

@@ -8,7 +8,7 @@ namespace RedisLocking.Handles;
 /// <summary>Provides the base class for handles, and ensures that their leases are released only once.</summary>
 internal abstract class SynchronizationHandle(TimeProvider time) : IDistributedSynchronizationHandle
 {
-    private int _isEnded;
+    private int _isDisposed;
 
     /// <summary>
     /// Lets the lock expire after one more TTL, as DistributedLock.Redis does if a handle is collected without being disposed. An immediate
@@ -17,7 +17,7 @@ internal abstract class SynchronizationHandle(TimeProvider time) : IDistributedS
     [SuppressMessage("Design", "MA0055", Justification = "Only the garbage collector can detect that the application has dropped the handle.")]
     ~SynchronizationHandle()
     {
-        if (TryEnd())
+        if (TryMarkDisposed())
             _ = ReleaseAfterTtlAsync();
     }
 
@@ -25,12 +25,12 @@ internal abstract class SynchronizationHandle(TimeProvider time) : IDistributedS
     {
         get
         {
-            ObjectDisposedException.ThrowIf(IsEnded, this);
+            ObjectDisposedException.ThrowIf(IsDisposed, this);
             return Lost;
         }
     }
 
-    protected bool IsEnded => Volatile.Read(ref _isEnded) != 0;
+    protected bool IsDisposed => Volatile.Read(ref _isDisposed) != 0;
 
     /// <summary>Gets the current lease on the lock that the caller requested.</summary>
     protected abstract ILockLease Lease { get; }
@@ -40,20 +40,20 @@ internal abstract class SynchronizationHandle(TimeProvider time) : IDistributedS
     public void Dispose()
     {
         GC.SuppressFinalize(this);
-        if (TryEnd())
+        if (TryMarkDisposed())
             BlockedThread.Wait(ReleaseAsync);
     }
 
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        return TryEnd() ? ReleaseAsync() : ValueTask.CompletedTask;
+        return TryMarkDisposed() ? ReleaseAsync() : ValueTask.CompletedTask;
     }
 
     /// <summary>Releases the leases. Called only once, and doesn't throw.</summary>
     protected abstract ValueTask ReleaseAsync();
 
-    private bool TryEnd() => Interlocked.Exchange(ref _isEnded, 1) == 0;
+    private bool TryMarkDisposed() => Interlocked.Exchange(ref _isDisposed, 1) == 0;
 
     // A delayed release has the same effect as an expiry, and also works for in-memory locks, which never expire.
     private async Task ReleaseAfterTtlAsync()

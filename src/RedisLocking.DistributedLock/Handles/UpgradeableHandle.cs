@@ -22,8 +22,8 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
     {
         _upgradeable = upgradeable;
         _current = _reader = reader;
-        PassOnLoss(upgradeable);
-        PassOnLoss(reader);
+        ForwardLoss(upgradeable);
+        ForwardLoss(reader);
     }
 
     protected override ILockLease Lease => _current;
@@ -34,7 +34,7 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
     public ValueTask<bool> TryUpgradeToWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         Acquisition.ThrowIfOutOfRange(timeout);
-        ObjectDisposedException.ThrowIf(IsEnded, this);
+        ObjectDisposedException.ThrowIf(IsDisposed, this);
         var reader = Volatile.Read(ref _reader)
             ?? throw new InvalidOperationException($"The handle of lock '{_current.Name}' has already been upgraded to a write lock.");
         return UpgradeAsync(reader, timeout, cancellationToken);
@@ -43,7 +43,7 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
     public ValueTask UpgradeToWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         var wait = timeout ?? Timeout.InfiniteTimeSpan;
-        return OrThrowAsync(TryUpgradeToWriteLockAsync(wait, cancellationToken), wait);
+        return ThrowIfNotUpgradedAsync(TryUpgradeToWriteLockAsync(wait, cancellationToken), wait);
     }
 
     public bool TryUpgradeToWriteLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -67,31 +67,31 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
         if (writer is null)
             return false;
 
-        bool isEnded;
+        bool isDisposed;
         lock (_gate)
         {
             _reader = null;
             _current = writer;
-            isEnded = IsEnded;
+            isDisposed = IsDisposed;
         }
 
-        if (isEnded)
+        if (isDisposed)
         {
             // The handle was disposed during the upgrade, and the disposal might have released only the read lease.
             await writer.DisposeAsync().ConfigureAwait(false);
-            ObjectDisposedException.ThrowIf(isEnded, this);
+            ObjectDisposedException.ThrowIf(isDisposed, this);
         }
 
-        PassOnLoss(writer);
+        ForwardLoss(writer);
         return true;
     }
 
-    private async ValueTask OrThrowAsync(ValueTask<bool> upgrade, TimeSpan timeout)
+    private async ValueTask ThrowIfNotUpgradedAsync(ValueTask<bool> upgrade, TimeSpan timeout)
     {
         if (!await upgrade.ConfigureAwait(false))
-            throw Acquisition.NotAcquired(_current.Name, timeout);
+            throw Acquisition.CreateWaitException(_current.Name, timeout);
     }
 
-    private void PassOnLoss(ILockLease lease) =>
+    private void ForwardLoss(ILockLease lease) =>
         lease.Lost.UnsafeRegister(static lost => ((CancellationTokenSource)lost!).Cancel(), _lost);
 }

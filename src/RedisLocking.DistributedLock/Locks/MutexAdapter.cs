@@ -8,7 +8,7 @@ namespace RedisLocking.Locks;
 /// <summary>Represents a mutex as a DistributedLock lock.</summary>
 internal sealed class MutexAdapter(IDistributedLock mutex, TimeProvider time) : MedallionLock
 {
-    public string Name => OldNames.TextOf(mutex.Name);
+    public string Name => OldNames.GetOriginalName(mutex.Name);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         Acquisition.TryAcquireAsync(mutex, time, timeout, cancellationToken);

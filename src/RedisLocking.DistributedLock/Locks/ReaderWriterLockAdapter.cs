@@ -24,11 +24,11 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
         _writer = locks.WriteLock(name, options);
     }
 
-    public string Name => OldNames.TextOf(_readers.Name);
+    public string Name => OldNames.GetOriginalName(_readers.Name);
 
     // In RedisLocking, any reader can request an upgrade. In DistributedLock, upgradeable readers exclude each other, so that an upgrade never
     // fails because of a competing one. This mutex provides that exclusion.
-    private IDistributedLock Upgradeable => _locks.Mutex(OldNames.ToLockName(Name + "/upgradeable"), _options);
+    private IDistributedLock UpgradeMutex => _locks.Mutex(OldNames.ToLockName(Name + "/upgradeable"), _options);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         Acquisition.TryAcquireAsync(_readers, _time, timeout, cancellationToken);
@@ -52,7 +52,7 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     public ValueTask<IDistributedLockUpgradeableHandle> AcquireUpgradeableReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         var wait = timeout ?? Timeout.InfiniteTimeSpan;
-        return OrThrowAsync(TryAcquireUpgradeableReadLockAsync(wait, cancellationToken), wait);
+        return ThrowIfNotAcquiredAsync(TryAcquireUpgradeableReadLockAsync(wait, cancellationToken), wait);
     }
 
     public IDistributedSynchronizationHandle? TryAcquireReadLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -78,14 +78,14 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     {
         try
         {
-            var upgradeable = await Upgradeable.TryAcquireAsync(timeout.Whole, cancellationToken).ConfigureAwait(false);
+            var upgradeable = await UpgradeMutex.TryAcquireAsync(timeout.Total, cancellationToken).ConfigureAwait(false);
             if (upgradeable is null)
                 return null;
 
             IReadWriteLease? reader = null;
             try
             {
-                reader = await ReadAsync(timeout.Left, cancellationToken).ConfigureAwait(false);
+                reader = await TryAcquireReaderAsync(timeout.Remaining, cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -101,7 +101,7 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
         }
     }
 
-    private async ValueTask<IReadWriteLease?> ReadAsync(TimeSpan wait, CancellationToken cancellationToken)
+    private async ValueTask<IReadWriteLease?> TryAcquireReaderAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var reader = await _readers.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         if (reader is null or IReadWriteLease)
@@ -112,6 +112,6 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
             $"Cannot acquire an upgradeable read lock on '{_readers.Name}' because {_locks.GetType().Name} does not support upgrades.");
     }
 
-    private async ValueTask<IDistributedLockUpgradeableHandle> OrThrowAsync(ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>
-        await acquire.ConfigureAwait(false) ?? throw Acquisition.NotAcquired(_readers.Name, timeout);
+    private async ValueTask<IDistributedLockUpgradeableHandle> ThrowIfNotAcquiredAsync(ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>
+        await acquire.ConfigureAwait(false) ?? throw Acquisition.CreateWaitException(_readers.Name, timeout);
 }

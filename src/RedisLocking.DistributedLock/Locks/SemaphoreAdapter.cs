@@ -7,7 +7,7 @@ namespace RedisLocking.Locks;
 /// <summary>Represents a RedisLocking semaphore as an <see cref="IDistributedSemaphore"/>.</summary>
 internal sealed class SemaphoreAdapter(IDistributedLock semaphore, int maxCount, TimeProvider time) : IDistributedSemaphore
 {
-    public string Name => OldNames.TextOf(semaphore.Name);
+    public string Name => OldNames.GetOriginalName(semaphore.Name);
 
     public int MaxCount => maxCount;
 

@@ -10,28 +10,28 @@ internal sealed class OldLock(
     Func<TimeSpan, CancellationToken, IDistributedSynchronizationHandle?> tryAcquire,
     OldProvider provider) : IOldLock
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMilliseconds(int.MaxValue);
 
-    public async ValueTask<IOldHold?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
+    public async ValueTask<IOldLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var requested = TimeProvider.System.GetTimestamp();
-        var timeout = wait > Longest ? Longest : wait;
+        var timeout = wait > MaxTimeout ? MaxTimeout : wait;
         var handle = BlockedThread.MayBlock
             ? tryAcquire(timeout, cancellationToken)
             : await tryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
         if (handle is null)
             return null;
-        if (!RedisHandleState.IsOfRedis(handle))
-            return new Hold(handle);
+        if (!RedisHandleState.IsRedisHandle(handle))
+            return new UnpolledLease(handle);
         if (RedisHandleState.Read(handle) is { } state)
-            return new WatchedHandle(handle, state).Start(requested);
+            return new PolledHandle(handle, state).Start(requested);
 
         provider.WarnOnceOfUnknownVersion(handle);
-        return new Hold(handle);
+        return new UnpolledLease(handle);
     }
 
     /// <summary>Represents a held lock whose expiry is unknown, or that has no expiry, such as a database lock.</summary>
-    private sealed class Hold(IDistributedSynchronizationHandle handle) : IOldHold
+    private sealed class UnpolledLease(IDistributedSynchronizationHandle handle) : IOldLease
     {
         // The cancellation token is cached because HandleLostToken throws after the handle is disposed.
         public CancellationToken Lost { get; } = handle.HandleLostToken;

@@ -12,26 +12,26 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
 
     public IOldLock Mutex(LockName name, LeaseOptions? options)
     {
-        var one = provider.CreateLock(OldNames.TextOf(name));
-        return new OldLock(one.TryAcquireAsync, one.TryAcquire, this);
+        var oldLock = provider.CreateLock(OldNames.GetOriginalName(name));
+        return new OldLock(oldLock.TryAcquireAsync, oldLock.TryAcquire, this);
     }
 
     public IOldLock ReadLock(LockName name)
     {
-        var one = Provider<IDistributedReaderWriterLockProvider>("reader-writer locks").CreateReaderWriterLock(OldNames.TextOf(name));
-        return new OldLock(one.TryAcquireReadLockAsync, one.TryAcquireReadLock, this);
+        var oldLock = GetProvider<IDistributedReaderWriterLockProvider>("reader-writer locks").CreateReaderWriterLock(OldNames.GetOriginalName(name));
+        return new OldLock(oldLock.TryAcquireReadLockAsync, oldLock.TryAcquireReadLock, this);
     }
 
     public IOldLock WriteLock(LockName name)
     {
-        var one = Provider<IDistributedReaderWriterLockProvider>("reader-writer locks").CreateReaderWriterLock(OldNames.TextOf(name));
-        return new OldLock(one.TryAcquireWriteLockAsync, one.TryAcquireWriteLock, this);
+        var oldLock = GetProvider<IDistributedReaderWriterLockProvider>("reader-writer locks").CreateReaderWriterLock(OldNames.GetOriginalName(name));
+        return new OldLock(oldLock.TryAcquireWriteLockAsync, oldLock.TryAcquireWriteLock, this);
     }
 
     public IOldLock Semaphore(LockName name, int permits)
     {
-        var one = Provider<IDistributedSemaphoreProvider>("semaphores").CreateSemaphore(OldNames.TextOf(name), permits);
-        return new OldLock(one.TryAcquireAsync, one.TryAcquire, this);
+        var oldLock = GetProvider<IDistributedSemaphoreProvider>("semaphores").CreateSemaphore(OldNames.GetOriginalName(name), permits);
+        return new OldLock(oldLock.TryAcquireAsync, oldLock.TryAcquire, this);
     }
 
     // Logs in the background, because an exception from the logger would leave the acquired lock without an owner.
@@ -41,7 +41,7 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
             _ = Task.Run(() => loggerFactory?.CreateLogger(TogetherLog.Category).CannotWatch(handle.GetType().Assembly.FullName));
     }
 
-    private T Provider<T>(string kind)
+    private T GetProvider<T>(string kind)
         where T : class =>
         provider as T ?? throw new NotSupportedException($"Cannot acquire {kind} in both libraries because {provider.GetType().Name} does not support them.");
 }

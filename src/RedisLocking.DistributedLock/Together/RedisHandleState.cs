@@ -19,7 +19,7 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
     // The type names are constants, so that the trimmer preserves the reflected members.
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
     private const string Namespace = "Medallion.Threading.Redis";
-    private const string Inner = $"{Namespace}.RedLock.RedLockHandle, DistributedLock.Redis";
+    private const string InnerHandleType = $"{Namespace}.RedLock.RedLockHandle, DistributedLock.Redis";
 
     private static readonly FieldInfo?[] InnerFields =
     [
@@ -28,13 +28,13 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
         Type.GetType($"{Namespace}.RedisDistributedSemaphoreHandle, DistributedLock.Redis")?.GetField("_innerHandle", Private),
     ];
 
-    private static readonly FieldInfo? ExpiryField = Type.GetType(Inner)?.GetField("_expiry", Private);
-    private static readonly FieldInfo? CadenceField = Type.GetType(Inner)?.GetField("_extensionCadence", Private);
-    private static readonly FieldInfo? CallsField = Type.GetType(Inner)?.GetField("_tryAcquireTasks", Private);
-    private static readonly PropertyInfo? AsTimeSpan =
+    private static readonly FieldInfo? ExpiryField = Type.GetType(InnerHandleType)?.GetField("_expiry", Private);
+    private static readonly FieldInfo? CadenceField = Type.GetType(InnerHandleType)?.GetField("_extensionCadence", Private);
+    private static readonly FieldInfo? CallsField = Type.GetType(InnerHandleType)?.GetField("_tryAcquireTasks", Private);
+    private static readonly PropertyInfo? TimeSpanProperty =
         Type.GetType("Medallion.Threading.Internal.TimeoutValue, DistributedLock.Core")?.GetProperty("TimeSpan");
 
-    public static bool IsOfRedis(IDistributedSynchronizationHandle handle) => handle.GetType().Namespace == Namespace;
+    public static bool IsRedisHandle(IDistributedSynchronizationHandle handle) => handle.GetType().Namespace == Namespace;
 
     /// <summary>Reads the state of the handle, or returns null if this version of the library doesn't have the expected fields.</summary>
     public static RedisHandleState? Read(IDistributedSynchronizationHandle handle)
@@ -50,5 +50,5 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
     private static object? Read(FieldInfo? field, object? owner) => field?.DeclaringType == owner?.GetType() ? field?.GetValue(owner) : null;
 
     private static TimeSpan? ReadTime(FieldInfo? field, object? owner) =>
-        Read(field, owner) is { } value && value.GetType() == AsTimeSpan?.DeclaringType ? AsTimeSpan.GetValue(value) as TimeSpan? : null;
+        Read(field, owner) is { } value && value.GetType() == TimeSpanProperty?.DeclaringType ? TimeSpanProperty.GetValue(value) as TimeSpan? : null;
 }

@@ -14,7 +14,7 @@ internal sealed class PassedLeases
     public ILockLease? First => _leases.FirstOrDefault();
 
     /// <summary>Whether all locks of the lease have passed, so that their next holder waits for the transaction.</summary>
-    public bool Includes(ILockLease lease) => !lease.Singles().Except(_leases.SelectMany(passed => passed.Singles())).Any();
+    public bool Includes(ILockLease lease) => !lease.Flatten().Except(_leases.SelectMany(passed => passed.Flatten())).Any();
 
     public void Add(ILockLease lease)
     {

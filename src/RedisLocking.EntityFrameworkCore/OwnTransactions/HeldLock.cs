@@ -58,7 +58,7 @@ internal sealed class HeldLock
 
     /// <summary>The locks of a request that have one holder at a time.</summary>
     public static IEnumerable<HeldLock> Of(RunningRequest request) => request is { Lease: { } lease, Policy: { } policy } && policy.CanGuard()
-        ? lease.Singles().Select(single => OfLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request))
+        ? lease.Flatten().Select(single => OfLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request))
         : [];
 
     /// <summary>For a lease that a request has worked under.</summary>

@@ -63,7 +63,7 @@ public static class CronJobServiceCollectionExtensions
 
     // A configuration without the value can give an empty text.
     private static JobScheduler FindScheduler(string? application, IHostEnvironment? host) => string.IsNullOrEmpty(application)
-        ? new(JobSchedulers.Label(host?.ApplicationName) ?? JobSchedulers.OfProcess.Application) { Environment = JobSchedulers.Label(host?.EnvironmentName) }
+        ? new(JobSchedulers.Sanitize(host?.ApplicationName) ?? JobSchedulers.ProcessDefault.Application) { Environment = JobSchedulers.Sanitize(host?.EnvironmentName) }
         : ReadOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
 
     private static LockName AddPrefix(string? prefix, LockName name) =>

@@ -13,7 +13,7 @@ public sealed class LeaderElectionOptions
     public string Value
     {
         get => _value;
-        set => _value = LeaderValue.Checked(value);
+        set => _value = LeaderValue.Validate(value);
     }
 
     /// <summary>TTL, longest hold and owner label of a leadership.</summary>

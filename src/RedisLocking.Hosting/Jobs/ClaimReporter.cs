@@ -22,7 +22,7 @@ internal sealed class ClaimReporter(LockName job, JobScheduler own, TimeProvider
         if (step.Doubtful is { } doubtful)
             logger.JobMayRunExtra(job, doubtful);
         if (step.OtherApplication is { } application && TakeTurn(ref _applicationReported))
-            logger.JobHasTwoApplications(job, JobSchedulers.NameOf(own), JobSchedulers.NameOf(application));
+            logger.JobHasTwoApplications(job, JobSchedulers.GetDisplayName(own), JobSchedulers.GetDisplayName(application));
         if (step.OtherSchedule is { } schedule && TakeTurn(ref _scheduleReported))
             logger.JobHasTwoSchedules(job, own.Schedule, schedule);
     }

@@ -104,7 +104,7 @@ internal sealed class CronJobHost(
     private async Task<TimeSpan> RunIfDueAsync(CancellationToken stoppingToken)
     {
         var status = await shared.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
-        var isAhead = status.LastStarted - status.Now > Occurrences.MostAhead;
+        var isAhead = status.LastStarted - status.Now > Occurrences.MaxAhead;
         metrics.Report(job.Name, isAhead ? DateTimeOffset.UnixEpoch : status.LastSuccess);
         if (isAhead)
         {

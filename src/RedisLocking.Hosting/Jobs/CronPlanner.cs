@@ -23,7 +23,7 @@ internal sealed class CronPlanner(JobScheduler own, CronSchedule schedule, Misse
     public (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom) Next(JobStatus status, DateTimeOffset since)
     {
         // The store's clock was set back.
-        if (_passed - status.Now > Occurrences.MostAhead)
+        if (_passed - status.Now > Occurrences.MaxAhead)
             (_settled, _passed) = (null, null);
         if (status.LastStarted is { } started && started != status.LastCompleted && !(started <= _settled) && IsOwn(started, status.StartedBy, since))
             return (started, null);

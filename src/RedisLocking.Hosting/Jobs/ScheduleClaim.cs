@@ -48,7 +48,7 @@ internal sealed class ScheduleClaim(JobScheduler own, CronSchedule schedule)
     public ClaimStep Update(JobStatus status, TimeSpan uptime)
     {
         // A time that is far ahead means that the store's clock was set back.
-        var step = Since is { } since && since - status.Now <= Occurrences.MostAhead
+        var step = Since is { } since && since - status.Now <= Occurrences.MaxAhead
             ? Continue(status, since)
             : Begin(status, Seconds.Floor(status.Now - uptime));
         (Since, _lastStarted) = (step.Since, status.LastStarted);

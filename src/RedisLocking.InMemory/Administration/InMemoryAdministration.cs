@@ -14,7 +14,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<LockInfo?>(cancellationToken);
 
-        var info = table.GetSnapshots([name]) is [var seen] ? Info(seen) with { Queue = Queue(seen) } : null;
+        var info = table.GetSnapshots([name]) is [var snapshot] ? ToLockInfo(snapshot) with { Queue = GetQueue(snapshot) } : null;
         return new ValueTask<LockInfo?>(info);
     }
 
@@ -36,65 +36,65 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
     }
 
     public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) =>
-        Force(name, leaseId: null, cancellationToken);
+        ForceReleaseCoreAsync(name, leaseId: null, cancellationToken);
 
     public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(leaseId);
-        return Force(name, leaseId, cancellationToken);
+        return ForceReleaseCoreAsync(name, leaseId, cancellationToken);
     }
 
-    private ValueTask<ForcedRelease?> Force(LockName name, string? leaseId, CancellationToken cancellationToken)
+    private ValueTask<ForcedRelease?> ForceReleaseCoreAsync(LockName name, string? leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<ForcedRelease?>(cancellationToken);
 
         var revoked = table.ForceRelease(name, leaseId);
-        return new ValueTask<ForcedRelease?>(revoked is var (snapshot, token) ? new ForcedRelease(name, Holders(snapshot), token) : null);
+        return new ValueTask<ForcedRelease?>(revoked is var (snapshot, token) ? new ForcedRelease(name, GetHolders(snapshot), token) : null);
     }
 
     // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's gate.
     private LockPage List(string prefix, string? after, int size)
     {
-        var names = table.Names()
+        var names = table.GetNames()
             .Where(name => name.Value.StartsWith(prefix, StringComparison.Ordinal) && (after is null || string.CompareOrdinal(name.Value, after) > 0))
             .OrderBy(name => name.Value, StringComparer.Ordinal)
             .Take(size + 1)
             .ToList();
         var page = names.Take(size).ToList();
-        return new LockPage([.. table.GetSnapshots(page).Select(Info)], names.Count > size ? PageCursor.After(page[^1]) : null);
+        return new LockPage([.. table.GetSnapshots(page).Select(ToLockInfo)], names.Count > size ? PageCursor.After(page[^1]) : null);
     }
 
-    private static LockInfo Info(LockSnapshot seen) => new(
-        seen.Name,
-        seen.Kind switch
+    private static LockInfo ToLockInfo(LockSnapshot snapshot) => new(
+        snapshot.Name,
+        snapshot.Kind switch
         {
             LockKind.Mutex => LockType.Mutex,
             LockKind.ReadWrite => LockType.ReadWrite,
             LockKind.Semaphore => LockType.Semaphore,
             _ => LockType.Election,
         },
-        Holders(seen),
-        seen.Holders.Count,
-        seen.Waiters.Count,
-        seen.Kind == LockKind.Semaphore ? seen.Permits : null);
+        GetHolders(snapshot),
+        snapshot.Holders.Count,
+        snapshot.Waiters.Count,
+        snapshot.Kind == LockKind.Semaphore ? snapshot.Permits : null);
 
-    private static LockHolder[] Holders(LockSnapshot seen) =>
-        [.. seen.Holders.Select(Holder).OrderBy(holder => holder.ExpiresIn).Take(ILockAdministration.MaxHolders)];
+    private static LockHolder[] GetHolders(LockSnapshot snapshot) =>
+        [.. snapshot.Holders.Select(ToLockHolder).OrderBy(holder => holder.ExpiresIn).Take(ILockAdministration.MaxHolders)];
 
-    private static QueuedWaiter[] Queue(LockSnapshot seen) =>
-        [.. seen.Waiters.Take(ILockAdministration.MaxWaiters).Select(ToQueuedWaiter)];
+    private static QueuedWaiter[] GetQueue(LockSnapshot snapshot) =>
+        [.. snapshot.Waiters.Take(ILockAdministration.MaxWaiters).Select(ToQueuedWaiter)];
 
     private static QueuedWaiter ToQueuedWaiter(LockWaiter waiter) =>
-        new(waiter.Terms.Owner, Environment.MachineName, Environment.ProcessId, ModeOf(waiter.Request.Mode), Since: null);
+        new(waiter.Terms.Owner, Environment.MachineName, Environment.ProcessId, ToReadWriteMode(waiter.Request.Mode), Since: null);
 
-    private static LockMode? ModeOf(LockMode mode) => mode == LockMode.Exclusive ? null : mode;
+    private static LockMode? ToReadWriteMode(LockMode mode) => mode == LockMode.Exclusive ? null : mode;
 
-    private static LockHolder Holder(IHolder holder)
+    private static LockHolder ToLockHolder(IHolder holder)
     {
         var id = LeaseIdText.Read(holder.LeaseId);
         return new LockHolder(
-            holder.LeaseId, id.Owner, id.Machine, id.ProcessId, id.IsDetached, ModeOf(holder.Mode), id.Since, holder.ExpiresIn);
+            holder.LeaseId, id.Owner, id.Machine, id.ProcessId, id.IsDetached, ToReadWriteMode(holder.Mode), id.Since, holder.ExpiresIn);
     }
 }

@@ -23,9 +23,9 @@ internal static class PageCursor
             if (cursor.StartsWith(Version, StringComparison.Ordinal))
                 return new LockName(StrictUtf8.GetString(Base64Url.DecodeFromChars(cursor.AsSpan(Version.Length)))).Value;
         }
-        catch (Exception malformed) when (malformed is FormatException or ArgumentException)
+        catch (Exception exception) when (exception is FormatException or ArgumentException)
         {
-            throw InvalidCursor(malformed);
+            throw InvalidCursor(exception);
         }
 
         throw InvalidCursor(inner: null);

@@ -26,7 +26,7 @@ internal sealed class HeldLock(LockKind kind)
     /// <summary>Gets the holder whose remaining TTL determines the suggested retry delay after a conflict.</summary>
     public IHolder OldestHolder => Holders.First!.Value;
 
-    private bool IsWritten => Holders.First?.Value.Mode == LockMode.Write;
+    private bool HasWriter => Holders.First?.Value.Mode == LockMode.Write;
 
     /// <summary>Returns the lease ID suffix that identifies the lock type and mode of a detached lease.</summary>
     public string Suffix(LockMode mode) => (kind, mode) switch
@@ -52,7 +52,7 @@ internal sealed class HeldLock(LockKind kind)
     public bool HasRoomFor(LockRequest request) => request switch
     {
         { Kind: LockKind.Semaphore } => Holders.Count < Permits,
-        { Mode: LockMode.Read } => !IsWritten,
+        { Mode: LockMode.Read } => !HasWriter,
         _ => Holders.Count == 0,
     };
 }

@@ -23,24 +23,24 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
     /// <summary>Returns the lease's entry in the table, or null if the lease no longer exists.</summary>
     public DetachedHold? FindHold() => table.FindHold(LeaseId);
 
-    public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) => AskAsync(() => table.Check(LeaseId), cancellationToken);
+    public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.Check(LeaseId), cancellationToken);
 
-    public ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default) => AskAsync(() => table.Renew(LeaseId), cancellationToken);
+    public ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.Renew(LeaseId), cancellationToken);
 
-    public ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default) => AskAsync(() => table.Release(LeaseId), cancellationToken);
+    public ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.Release(LeaseId), cancellationToken);
 
     public ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default) =>
-        AskAsync<ILockLease>(() => table.Hold(LeaseId) ?? throw Ended(), cancellationToken);
+        ExecuteAsync<ILockLease>(() => table.Attach(LeaseId) ?? throw CreateLostException(), cancellationToken);
 
     // The method is async so that exceptions are returned through the task, as they are with Redis.
-    protected static async ValueTask<T> AskAsync<T>(Func<T> ask, CancellationToken cancellationToken)
+    protected static async ValueTask<T> ExecuteAsync<T>(Func<T> operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         await ValueTask.CompletedTask.ConfigureAwait(false);
-        return ask();
+        return operation();
     }
 
-    private LockLostException Ended() => new(
+    private LockLostException CreateLostException() => new(
         grant.Name,
         $"The detached lease on lock '{grant.Name}' is no longer valid. "
         + $"It expired (TTL: {grant.Ttl}), was released, or was revoked by an administrator. Another caller might hold the lock.");

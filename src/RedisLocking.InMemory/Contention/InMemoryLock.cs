@@ -10,7 +10,7 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
 
     public LeaseTerms Terms => terms;
 
-    public bool IsOf(LockTable other) => table == other;
+    public bool BelongsTo(LockTable other) => table == other;
 
     public override FlowRules Rules => table.Rules;
 
@@ -23,9 +23,9 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
         try
         {
             if (wait == TimeSpan.Zero)
-                return table.Take(Name, request, terms).ToResult(Name, wait, onConflict);
+                return table.TryAcquire(Name, request, terms).ToResult(Name, wait, onConflict);
 
-            return table.TakeOrJoin(Name, request, terms, out var waiter) is { } granted
+            return table.AcquireOrEnqueue(Name, request, terms, out var waiter) is { } granted
                 ? granted.ToResult(Name, wait, onConflict)
                 : table.WaitAsync(waiter!, wait, onConflict, cancellationToken);
         }

@@ -28,7 +28,7 @@ internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, Lo
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         ThrowIfLost();
-        FlowLeases.Lend(this);
+        FlowLeases.AddToFlow(this);
         return await table.UpgradeAsync(this, wait, cancellationToken).ConfigureAwait(false);
     }
 
@@ -39,9 +39,9 @@ internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, Lo
             ThrowIfLost();
             return new ValueTask<ILockLease>(table.Downgrade(this));
         }
-        catch (LockLostException ended)
+        catch (LockLostException exception)
         {
-            return ValueTask.FromException<ILockLease>(ended);
+            return ValueTask.FromException<ILockLease>(exception);
         }
     }
 }

@@ -11,5 +11,5 @@ internal readonly record struct LockRequest(LockKind Kind, LockMode Mode, int Pe
     public static readonly LockRequest Write = new(LockKind.ReadWrite, LockMode.Write);
     public static readonly LockRequest Leader = new(LockKind.Election, LockMode.Exclusive);
 
-    public static LockRequest PermitOf(int permits) => new(LockKind.Semaphore, LockMode.Exclusive, permits);
+    public static LockRequest ForSemaphore(int permits) => new(LockKind.Semaphore, LockMode.Exclusive, permits);
 }

@@ -2,10 +2,10 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    private const string TakenAway = "an administrator force-released the lock";
+    private const string ForcedReleaseReason = "an administrator force-released the lock";
 
     /// <summary>Returns the names of all held locks, in no particular order.</summary>
-    public LockName[] Names()
+    public LockName[] GetNames()
     {
         lock (_gate)
         {
@@ -17,29 +17,29 @@ internal sealed partial class LockTable
     /// <summary>Returns the state of each specified lock that is held.</summary>
     public List<LockSnapshot> GetSnapshots(IEnumerable<LockName> names)
     {
-        List<LockSnapshot> seen = [];
+        List<LockSnapshot> snapshots = [];
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
             foreach (var name in names)
             {
                 if (_held.TryGetValue(name, out var held))
-                    seen.Add(Snapshot(name, held));
+                    snapshots.Add(CreateSnapshot(name, held));
             }
         }
 
-        return seen;
+        return snapshots;
     }
 
     /// <summary>
     /// Revokes the leases of all holders and passes the lock to the next waiters. Returns null if the lock is free, or if the specified
     /// lease doesn't hold it.
     /// </summary>
-    public (LockSnapshot Taken, FencingToken Token)? ForceRelease(LockName name, string? leaseId)
+    public (LockSnapshot Snapshot, FencingToken Token)? ForceRelease(LockName name, string? leaseId)
     {
         var now = _leases.Now();
         var grants = default(PendingGrants);
-        LockSnapshot taken;
+        LockSnapshot snapshot;
         LockWaiter? upgrader;
         FencingToken token;
         lock (_gate)
@@ -48,11 +48,11 @@ internal sealed partial class LockTable
             if (!_held.TryGetValue(name, out var held) || (leaseId is not null && !held.Holders.Any(holder => holder.LeaseId == leaseId)))
                 return null;
 
-            taken = Snapshot(name, held);
+            snapshot = CreateSnapshot(name, held);
             token = _leases.NextToken(now);
             upgrader = held.Upgrader;
             upgrader?.TryLeave_NeedsGate();
-            foreach (var holder in taken.Holders)
+            foreach (var holder in snapshot.Holders)
                 _detached.Remove(holder.LeaseId);
             held.Holders.Clear();
             ClearLeader_NeedsGate(held);
@@ -62,12 +62,12 @@ internal sealed partial class LockTable
         }
 
         // Notify the previous holders of the loss before the next holder is resumed.
-        foreach (var holder in taken.Holders)
-            holder.Revoke(TakenAway);
-        upgrader?.Refuse(new LockLostException(name, $"The read lease on lock '{name}' is lost: {TakenAway}."));
+        foreach (var holder in snapshot.Holders)
+            holder.Revoke(ForcedReleaseReason);
+        upgrader?.Fail(new LockLostException(name, $"The read lease on lock '{name}' is lost: {ForcedReleaseReason}."));
         grants.Notify();
-        return (taken, token);
+        return (snapshot, token);
     }
 
-    private static LockSnapshot Snapshot(LockName name, HeldLock held) => new(name, held.Kind, [.. held.Holders], [.. held.Waiters], held.Permits);
+    private static LockSnapshot CreateSnapshot(LockName name, HeldLock held) => new(name, held.Kind, [.. held.Holders], [.. held.Waiters], held.Permits);
 }

@@ -31,7 +31,7 @@ internal sealed partial class LockTable
         if (!Rules.Searches(wait) || waiter.Request.Kind == LockKind.Election)
             return null;
 
-        var held = FlowLeases.Of(Rules);
+        var held = FlowLeases.GetHeld(Rules);
         if (held.Length == 0)
             return null;
 
@@ -40,8 +40,8 @@ internal sealed partial class LockTable
 
     private Alarm StartSearchTimer(LongWait wait)
     {
-        wait.GivesWay = _recent.MustGiveWay(Rules, wait.Since);
-        var alarm = new Alarm(Time, Time.GetTimestamp(), wait.GivesWay ? TimeSpan.Zero : Rules.SearchAfter!.Value, () => AddLongWait(wait));
+        wait.MustYield = _recent.MustYield(Rules, wait.Since);
+        var alarm = new Alarm(Time, Time.GetTimestamp(), wait.MustYield ? TimeSpan.Zero : Rules.SearchAfter!.Value, () => AddLongWait(wait));
         alarm.Start();
         return alarm;
     }
@@ -78,8 +78,8 @@ internal sealed partial class LockTable
             var victim = waits[cycle.Victim];
             if (!cycle.IsDue(now))
                 SearchAgainWhenDue(victim, cycle, now);
-            else if (Leave(victim.Waiter) is not null)
-                victim.Waiter.Refuse(cycle.ToException(now));
+            else if (RemoveWaiter(victim.Waiter) is not null)
+                victim.Waiter.Fail(cycle.ToException(now));
         }
     }
 
@@ -131,15 +131,15 @@ internal sealed partial class LockTable
         Since = wait.Since,
         Confirmed = TimeSpan.MaxValue, // All waits are read under the gate, so none is outdated.
         Rule = Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
-        IsTry = wait.OnConflict == OnConflict.ReturnNull || wait.GivesWay,
+        IsTry = wait.OnConflict == OnConflict.ReturnNull || wait.MustYield,
         Due = wait.Since + WaitRecord.DueAfter(wait.Limit),
         Owner = wait.Waiter.Terms.Owner,
     };
 
     private sealed record LongWait(LockWaiter Waiter, LockLease[] Held, TimeSpan Since, TimeSpan Limit, OnConflict OnConflict, long Number)
     {
-        /// <inheritdoc cref="RecentDeadlocks.MustGiveWay"/>
-        public bool GivesWay { get; set; }
+        /// <inheritdoc cref="RecentDeadlocks.MustYield"/>
+        public bool MustYield { get; set; }
 
         /// <summary>
         /// Gets or sets the next search, which is scheduled when the wait is chosen as the victim of a cycle. The gate guards this

@@ -7,7 +7,7 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    private const string WhyEnded = "another caller released the detached lease";
+    private const string ReleasedByOtherReason = "another caller released the detached lease";
 
     /// <summary>Detached leases by their IDs. Only a handle can produce such an ID.</summary>
     private readonly Dictionary<string, DetachedHold> _detached = new(StringComparer.Ordinal);
@@ -17,8 +17,8 @@ internal sealed partial class LockTable
         if (lease.Terms.Session is not null)
             throw SessionText.NotDetachable(lease.Name);
 
-        var grant = lease is AttachedLease attached ? Leave(attached, ttl) : Replace(lease, ttl ?? lease.Terms.Ttl);
-        return new Detachment(grant ?? throw Ended(lease), new InMemoryDetachedLease(grant, this));
+        var grant = lease is AttachedLease attached ? ReturnToHandle(attached, ttl) : Replace(lease, ttl ?? lease.Terms.Ttl);
+        return new Detachment(grant ?? throw CreateLostException(lease), new InMemoryDetachedLease(grant, this));
     }
 
     /// <summary>Returns the remaining TTL of a detached lease, or null if it no longer exists.</summary>
@@ -52,7 +52,7 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Attaches to a detached lease. Returns null if it no longer exists.</summary>
-    public InMemoryLease? Hold(string leaseId)
+    public InMemoryLease? Attach(string leaseId)
     {
         var now = _leases.Now();
         lock (_gate)
@@ -72,20 +72,20 @@ internal sealed partial class LockTable
         var now = _leases.Now();
         var grants = default(PendingGrants);
         DetachedHold? hold;
-        ReleasedHold? kept;
+        ReleasedHold? minHoldEntry;
         lock (_gate)
         {
             hold = FindDetached(leaseId, now);
             if (hold is null)
                 return false;
 
-            kept = KeepPlace_NeedsGate(hold, hold.MinHoldLeftAt(now), now);
+            minHoldEntry = AddMinHoldEntry_NeedsGate(hold, hold.MinHoldLeftAt(now), now);
             Remove(hold, now, ref grants);
         }
 
-        if (kept is not null)
-            FreeLater(kept);
-        hold.Revoke(WhyEnded);
+        if (minHoldEntry is not null)
+            ScheduleRemoval(minHoldEntry);
+        hold.Revoke(ReleasedByOtherReason);
         grants.Notify();
         return true;
     }
@@ -96,19 +96,19 @@ internal sealed partial class LockTable
         var now = _leases.Now();
         var grants = default(PendingGrants);
         var hold = lease.Hold;
-        ReleasedHold? kept;
+        ReleasedHold? minHoldEntry;
         lock (_gate)
         {
-            if (hold.Place.List is null || !hold.Attached.Remove(lease))
+            if (hold.Node.List is null || !hold.Attached.Remove(lease))
                 return false;
 
-            kept = KeepPlace_NeedsGate(hold, keepsMinHold ? hold.MinHoldLeftAt(now) : null, now);
+            minHoldEntry = AddMinHoldEntry_NeedsGate(hold, keepsMinHold ? hold.MinHoldLeftAt(now) : null, now);
             Remove(hold, now, ref grants);
         }
 
-        if (kept is not null)
-            FreeLater(kept);
-        hold.Revoke(WhyEnded);
+        if (minHoldEntry is not null)
+            ScheduleRemoval(minHoldEntry);
+        hold.Revoke(ReleasedByOtherReason);
         grants.Notify();
         return true;
     }
@@ -123,36 +123,36 @@ internal sealed partial class LockTable
         LockWaiter? upgrader;
         lock (_gate)
         {
-            if (_isClosed || lease.Place.List is not { } holders)
+            if (_isClosed || lease.Node.List is not { } holders)
                 return null;
 
             var held = _held[lease.Name];
             var token = _leases.NextToken(now);
             var grant = new DetachedGrant(lease.Name, held.Suffix(lease.Mode), lease.Terms.Owner, ttl, token, secret, lease.MinHoldLeftAt(now));
             hold = new DetachedHold(grant, lease.Mode, Time, now);
-            holders.AddBefore(lease.Place, hold.Place);
-            holders.Remove(lease.Place);
+            holders.AddBefore(lease.Node, hold.Node);
+            holders.Remove(lease.Node);
             _detached.Add(hold.LeaseId, hold);
             DetachLeader_NeedsGate(held, hold);
             upgrader = held.RemoveUpgrader(lease);
             GrantToWaiters(held, now, ref grants);
         }
 
-        upgrader?.Refuse(Ended(lease));
+        upgrader?.Fail(CreateLostException(lease));
         grants.Notify();
-        hold.StartAlarm(() => EndIfOver(hold));
+        hold.StartAlarm(() => RemoveIfExpired(hold));
         return hold.Grant;
     }
 
     // Returns an attached lease to its handle. Returns null if the detached lease no longer exists.
-    private DetachedGrant? Leave(AttachedLease lease, TimeSpan? ttl)
+    private DetachedGrant? ReturnToHandle(AttachedLease lease, TimeSpan? ttl)
     {
         var hold = lease.Hold;
-        DetachedTtl.ThrowIfGivenAgain(ttl, hold.Grant.Ttl);
+        DetachedTtl.ThrowIfDifferent(ttl, hold.Grant.Ttl);
         var now = _leases.Now();
         lock (_gate)
         {
-            if (_isClosed || hold.Place.List is null || !hold.Attached.Remove(lease))
+            if (_isClosed || hold.Node.List is null || !hold.Attached.Remove(lease))
                 return null;
 
             hold.Renew_NeedsGate(now);
@@ -161,27 +161,27 @@ internal sealed partial class LockTable
     }
 
     // Renewals don't reschedule the alarm. It fires when the lease would have expired without them, and is then restarted.
-    private void EndIfOver(DetachedHold hold)
+    private void RemoveIfExpired(DetachedHold hold)
     {
         var now = _leases.Now();
         var grants = default(PendingGrants);
-        bool isOver;
+        bool isExpired;
         lock (_gate)
         {
-            if (_isClosed || hold.Place.List is null)
+            if (_isClosed || hold.Node.List is null)
                 return;
 
             if (hold.Attached.Count > 0)
                 hold.Renew_NeedsGate(now);
-            isOver = hold.IsOver_NeedsGate(now);
-            if (isOver)
+            isExpired = hold.IsExpired_NeedsGate(now);
+            if (isExpired)
                 Remove(hold, now, ref grants);
         }
 
-        if (isOver)
+        if (isExpired)
             hold.StopAlarm();
         else
-            hold.StartAlarm(() => EndIfOver(hold));
+            hold.StartAlarm(() => RemoveIfExpired(hold));
         grants.Notify();
     }
 
@@ -189,7 +189,7 @@ internal sealed partial class LockTable
     private DetachedHold? FindDetached(string leaseId, GrantMoment now)
     {
         ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-        return _detached.TryGetValue(leaseId, out var hold) && !hold.IsOver_NeedsGate(now) ? hold : null;
+        return _detached.TryGetValue(leaseId, out var hold) && !hold.IsExpired_NeedsGate(now) ? hold : null;
     }
 
     private void Remove(DetachedHold hold, GrantMoment now, ref PendingGrants grants)

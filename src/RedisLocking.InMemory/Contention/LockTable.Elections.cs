@@ -37,7 +37,7 @@ internal sealed partial class LockTable
         var now = _leases.Now();
         lock (_gate)
         {
-            if (leader.Place.List is null)
+            if (leader.Node.List is null)
                 return false;
 
             SetLeaderValue(_held[leader.Name], value, leader.FencingToken, now);

@@ -12,18 +12,18 @@ internal sealed partial class LockTable
         var now = _leases.Now();
         InMemoryLease? granted = null;
         LockWaiter? waiter = null;
-        bool ended;
+        bool isInvalid;
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            ended = reader.Place.List is null;
-            if (!ended)
+            isInvalid = reader.Node.List is null;
+            if (!isInvalid)
             {
                 var held = _held[reader.Name];
                 if (held.Holders.Count == 1)
                 {
                     granted = TryExchange(held, reader, LockMode.Write, now);
-                    ended = granted is null;
+                    isInvalid = granted is null;
                 }
                 else if (wait != TimeSpan.Zero && held.Upgrader is null)
                 {
@@ -33,12 +33,12 @@ internal sealed partial class LockTable
             }
         }
 
-        if (ended)
-            throw Ended(reader);
+        if (isInvalid)
+            throw CreateLostException(reader);
         if (waiter is not null)
             return WaitAsync(waiter, wait, OnConflict.ReturnNull, cancellationToken);
         if (granted is not null)
-            Start(granted, reader);
+            CompleteExchange(granted, reader);
         return new ValueTask<ILockLease?>(granted);
     }
 
@@ -52,7 +52,7 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            if (writer.Place.List is not null)
+            if (writer.Node.List is not null)
             {
                 var held = _held[writer.Name];
                 granted = TryExchange(held, writer, LockMode.Read, now);
@@ -62,9 +62,9 @@ internal sealed partial class LockTable
 
         grants.Notify();
         if (granted is null)
-            throw Ended(writer);
+            throw CreateLostException(writer);
 
-        Start(granted, writer);
+        CompleteExchange(granted, writer);
         return granted;
     }
 
@@ -74,16 +74,16 @@ internal sealed partial class LockTable
         if (!lease.TryExchange(mode))
             return null;
 
-        held.Holders.Remove(lease.Place);
-        return Hold(held, lease.Name, mode == LockMode.Write ? LockRequest.Write : LockRequest.Read, lease.Terms, now);
+        held.Holders.Remove(lease.Node);
+        return AddHolder(held, lease.Name, mode == LockMode.Write ? LockRequest.Write : LockRequest.Read, lease.Terms, now);
     }
 
-    private static void Start(InMemoryLease granted, InMemoryLease inPlaceOf)
+    private static void CompleteExchange(InMemoryLease granted, InMemoryLease replaced)
     {
-        inPlaceOf.EndReplaced(granted);
+        replaced.EndReplaced(granted);
         granted.StartMaxHold();
     }
 
-    private static LockLostException Ended(InMemoryLease lease) =>
+    private static LockLostException CreateLostException(InMemoryLease lease) =>
         new(lease.Name, $"The lease on lock '{lease.Name}' was released, lost or detached in the meantime.");
 }

@@ -6,17 +6,17 @@ namespace RedisLocking.Contention;
 internal sealed partial class LockTable
 {
     /// <summary>Runs the action with the leases that still hold their locks. The holders can't change while the action runs.</summary>
-    public void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> act)
+    public void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> action)
     {
         // Check for expiration outside the gate, because an expired lease passes its lock to the next waiter.
         var live = leases.Where(lease => lease.IsLive).ToList();
         lock (_gate)
-            act(live.Where(Holds).ToHashSet());
+            action(live.Where(Holds).ToHashSet());
     }
 
     private bool Holds(InMemoryLease lease)
     {
-        var place = lease is AttachedLease attached && attached.Hold.Attached.Contains(attached) ? attached.Hold.Place : lease.Place;
+        var place = lease is AttachedLease attached && attached.Hold.Attached.Contains(attached) ? attached.Hold.Node : lease.Node;
         return place.List is not null;
     }
 }

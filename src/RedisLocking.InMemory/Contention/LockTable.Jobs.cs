@@ -5,15 +5,15 @@ namespace RedisLocking.Contention;
 internal sealed partial class LockTable
 {
     /// <summary>Runs the function, passing whether the lease holds its lock. The holder can't change while the function runs.</summary>
-    public T RunWithLease<T>(LockName name, string leaseId, Func<bool, T> act)
+    public T RunWithLease<T>(LockName name, string leaseId, Func<bool, T> action)
     {
         IHolder? holder;
         lock (_gate)
-            holder = _held.GetValueOrDefault(name)?.Holders.FirstOrDefault(one => one.LeaseId == leaseId);
+            holder = _held.GetValueOrDefault(name)?.Holders.FirstOrDefault(candidate => candidate.LeaseId == leaseId);
 
         // Check for expiration outside the gate, because an expired lease passes its lock to the next waiter.
         var isLive = holder is InMemoryLease lease ? lease.IsLive : FindHold(leaseId) is not null;
         lock (_gate)
-            return act(isLive && holder?.Place.List is not null);
+            return action(isLive && holder?.Node.List is not null);
     }
 }

@@ -8,27 +8,27 @@ internal sealed partial class LockTable
 {
     /// <summary>Acquires all of the locks, or none.</summary>
     /// <exception cref="LockUnavailableException">One of the names is held as a different lock type.</exception>
-    public JointAttempt TakeAll(InMemoryLock[] locks)
+    public JointAttempt TryAcquireAll(InMemoryLock[] locks)
     {
         var now = _leases.Now();
         var grants = default(PendingGrants);
         var leases = new InMemoryLease[locks.Length];
-        (LockName Name, IHolder Holder)? refused;
+        (LockName Name, IHolder Holder)? conflict;
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
             ThrowIfSessionClosed(locks[0].Terms.Session); // The locks all belong to the same session, or to none.
-            refused = FindRefusal(locks, now, ref grants);
-            if (refused is null)
+            conflict = FindConflict(locks, now, ref grants);
+            if (conflict is null)
             {
                 for (var index = 0; index < locks.Length; index++)
-                    leases[index] = TakeFree(locks[index], now);
+                    leases[index] = AcquireFree(locks[index], now);
             }
         }
 
         grants.Notify();
-        if (refused is { } by)
-            return JointAttempt.Conflict(by.Name, LockAttempt.Hint(by.Holder.ExpiresIn));
+        if (conflict is { } blocker)
+            return JointAttempt.Conflict(blocker.Name, LockAttempt.GetRetryAfter(blocker.Holder.ExpiresIn));
 
         foreach (var lease in leases)
             lease.StartMaxHold();
@@ -36,26 +36,26 @@ internal sealed partial class LockTable
     }
 
     // Checks all locks before any is acquired. No entry is created for a free lock.
-    private (LockName Name, IHolder Holder)? FindRefusal(InMemoryLock[] locks, GrantMoment now, ref PendingGrants grants)
+    private (LockName Name, IHolder Holder)? FindConflict(InMemoryLock[] locks, GrantMoment now, ref PendingGrants grants)
     {
-        foreach (var wanted in locks)
+        foreach (var requested in locks)
         {
-            if (!_held.TryGetValue(wanted.Name, out var held))
+            if (!_held.TryGetValue(requested.Name, out var held))
                 continue;
 
-            ThrowIfMixed(held, wanted.Name, wanted.Request);
-            Resize(held, wanted.Request, now, ref grants);
-            if (held.Waiters.Count > 0 || !held.HasRoomFor(wanted.Request))
-                return (wanted.Name, held.OldestHolder);
+            ThrowIfMixed(held, requested.Name, requested.Request);
+            Resize(held, requested.Request, now, ref grants);
+            if (held.Waiters.Count > 0 || !held.HasRoomFor(requested.Request))
+                return (requested.Name, held.OldestHolder);
         }
 
         return null;
     }
 
-    private InMemoryLease TakeFree(InMemoryLock wanted, GrantMoment now)
+    private InMemoryLease AcquireFree(InMemoryLock requested, GrantMoment now)
     {
-        var held = Find(wanted.Name, wanted.Request);
-        held.Permits = wanted.Request.Permits;
-        return Hold(held, wanted.Name, wanted.Request, wanted.Terms, now);
+        var held = GetOrAdd(requested.Name, requested.Request);
+        held.Permits = requested.Request.Permits;
+        return AddHolder(held, requested.Name, requested.Request, requested.Terms, now);
     }
 }

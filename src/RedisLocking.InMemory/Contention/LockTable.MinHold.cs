@@ -7,29 +7,29 @@ internal sealed partial class LockTable
     /// <summary>
     /// Adds a placeholder that holds the lock for the rest of a released holder's minimum hold time. Returns null if no time remains.
     /// </summary>
-    private ReleasedHold? KeepPlace_NeedsGate(IHolder released, TimeSpan? rest, GrantMoment now)
+    private ReleasedHold? AddMinHoldEntry_NeedsGate(IHolder released, TimeSpan? remaining, GrantMoment now)
     {
-        if (rest is not { } time || _isClosed)
+        if (remaining is not { } time || _isClosed)
             return null;
 
-        var kept = new ReleasedHold(released, time, Time, now);
-        released.Place.List!.AddBefore(released.Place, kept.Place);
-        return kept;
+        var minHoldEntry = new ReleasedHold(released, time, Time, now);
+        released.Node.List!.AddBefore(released.Node, minHoldEntry.Node);
+        return minHoldEntry;
     }
 
-    private void FreeLater(ReleasedHold kept) => kept.StartAlarm(() => Free(kept));
+    private void ScheduleRemoval(ReleasedHold minHoldEntry) => minHoldEntry.StartAlarm(() => RemoveMinHoldEntry(minHoldEntry));
 
-    private void Free(ReleasedHold kept)
+    private void RemoveMinHoldEntry(ReleasedHold minHoldEntry)
     {
         var now = _leases.Now();
         var grants = default(PendingGrants);
         lock (_gate)
         {
-            if (kept.Place.List is not null)
-                Remove(kept, now, ref grants);
+            if (minHoldEntry.Node.List is not null)
+                Remove(minHoldEntry, now, ref grants);
         }
 
-        kept.StopAlarm();
+        minHoldEntry.StopAlarm();
         grants.Notify();
     }
 }

@@ -39,7 +39,7 @@ internal sealed partial class LockTable
         }
 
         foreach (var waiter in waiters)
-            waiter.Refuse(SessionText.Closed());
+            waiter.Fail(SessionText.Closed());
         return leases;
     }
 

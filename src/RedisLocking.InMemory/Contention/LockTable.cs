@@ -34,13 +34,13 @@ internal sealed partial class LockTable : ILeaseTable
 
     /// <summary>Acquires the lock if it's available and has no waiters.</summary>
     /// <exception cref="LockUnavailableException">The name is held as a different lock type.</exception>
-    public LockAttempt Take(LockName name, LockRequest request, LeaseTerms terms) => Ask(name, request, terms, joins: false, out _);
+    public LockAttempt TryAcquire(LockName name, LockRequest request, LeaseTerms terms) => AcquireCore(name, request, terms, enqueue: false, out _);
 
     /// <summary>Acquires the lock, or adds a waiter to the end of the queue and returns null.</summary>
     /// <exception cref="LockUnavailableException">The name is held as a different lock type.</exception>
-    public LockAttempt? TakeOrJoin(LockName name, LockRequest request, LeaseTerms terms, out LockWaiter? waiter)
+    public LockAttempt? AcquireOrEnqueue(LockName name, LockRequest request, LeaseTerms terms, out LockWaiter? waiter)
     {
-        var attempt = Ask(name, request, terms, joins: true, out waiter);
+        var attempt = AcquireCore(name, request, terms, enqueue: true, out waiter);
         return waiter is null ? attempt : null;
     }
 
@@ -102,18 +102,18 @@ internal sealed partial class LockTable : ILeaseTable
         }
 
         foreach (var waiter in waiters)
-            waiter.Refuse(new LockUnavailableException(waiter.Name, $"The provider of lock '{waiter.Name}' was disposed during the wait for the lock."));
+            waiter.Fail(new LockUnavailableException(waiter.Name, $"The provider of lock '{waiter.Name}' was disposed during the wait for the lock."));
         foreach (var holder in holders)
             holder.LoseWithProvider();
         foreach (var hold in detached)
             hold.StopAlarm();
         foreach (var hold in released)
             hold.StopAlarm();
-        foreach (var lose in sessions)
-            lose();
+        foreach (var notifySession in sessions)
+            notifySession();
     }
 
-    private LockAttempt Ask(LockName name, LockRequest request, LeaseTerms terms, bool joins, out LockWaiter? waiter)
+    private LockAttempt AcquireCore(LockName name, LockRequest request, LeaseTerms terms, bool enqueue, out LockWaiter? waiter)
     {
         waiter = null;
         var now = _leases.Now();
@@ -123,13 +123,13 @@ internal sealed partial class LockTable : ILeaseTable
         lock (_gate)
         {
             ThrowIfSessionClosed(terms.Session);
-            var held = Find(name, request);
+            var held = GetOrAdd(name, request);
             Resize(held, request, now, ref grants);
             if (held.Waiters.Count == 0 && held.HasRoomFor(request))
             {
-                granted = Hold(held, name, request, terms, now);
+                granted = AddHolder(held, name, request, terms, now);
             }
-            else if (joins)
+            else if (enqueue)
             {
                 waiter = new LockWaiter(name, request, terms);
                 waiter.Join_NeedsGate(held.Waiters);
@@ -146,7 +146,7 @@ internal sealed partial class LockTable : ILeaseTable
         return LockAttempt.Granted(granted);
     }
 
-    private HeldLock Find(LockName name, LockRequest request)
+    private HeldLock GetOrAdd(LockName name, LockRequest request)
     {
         ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
         if (!_held.TryGetValue(name, out var held))
@@ -159,7 +159,7 @@ internal sealed partial class LockTable : ILeaseTable
     private static void ThrowIfMixed(HeldLock held, LockName name, LockRequest request)
     {
         if (held.Kind != request.Kind)
-            throw MixedKinds.Exception(name, held.Kind.Describe(), request.Kind.Describe());
+            throw MixedKinds.CreateException(name, held.Kind.Describe(), request.Kind.Describe());
     }
 
     // The most recently requested number of permits applies. If it has increased, waiters might be able to acquire the lock.
@@ -172,7 +172,7 @@ internal sealed partial class LockTable : ILeaseTable
         GrantToWaiters(held, now, ref grants);
     }
 
-    private InMemoryLease Hold(HeldLock held, LockName name, LockRequest request, LeaseTerms terms, GrantMoment now)
+    private InMemoryLease AddHolder(HeldLock held, LockName name, LockRequest request, LeaseTerms terms, GrantMoment now)
     {
         var grant = _leases.Grant(name, terms, now);
         var lease = request.Kind switch
@@ -181,7 +181,7 @@ internal sealed partial class LockTable : ILeaseTable
             LockKind.Election => new InMemoryLeadership(grant, this),
             _ => new InMemoryLease(grant, this) { Permits = request.Permits },
         };
-        held.Holders.AddLast(lease.Place);
+        held.Holders.AddLast(lease.Node);
         return lease;
     }
 
@@ -199,7 +199,7 @@ internal sealed partial class LockTable : ILeaseTable
     {
         if (next.Upgrades is { } reader)
             return held.Holders.Count == 1 ? TryExchange(held, reader, LockMode.Write, now) : null;
-        return held.HasRoomFor(next.Request) ? Hold(held, next.Name, next.Request, next.Terms, now) : null;
+        return held.HasRoomFor(next.Request) ? AddHolder(held, next.Name, next.Request, next.Terms, now) : null;
     }
 
     public bool EndHold(InMemoryLease lease, bool keepsMinHold)
@@ -208,22 +208,22 @@ internal sealed partial class LockTable : ILeaseTable
             return EndHold(attached, keepsMinHold);
 
         var now = _leases.Now();
-        var rest = keepsMinHold ? lease.MinHoldLeftAt(now) : null;
+        var remainingMinHold = keepsMinHold ? lease.MinHoldLeftAt(now) : null;
         var grants = default(PendingGrants);
-        ReleasedHold? kept;
+        ReleasedHold? minHoldEntry;
         LockWaiter? upgrader;
         lock (_gate)
         {
-            if (lease.Place.List is null)
+            if (lease.Node.List is null)
                 return false;
 
-            kept = KeepPlace_NeedsGate(lease, rest, now);
+            minHoldEntry = AddMinHoldEntry_NeedsGate(lease, remainingMinHold, now);
             upgrader = Remove(lease, now, ref grants);
         }
 
-        if (kept is not null)
-            FreeLater(kept);
-        upgrader?.Refuse(Ended(lease));
+        if (minHoldEntry is not null)
+            ScheduleRemoval(minHoldEntry);
+        upgrader?.Fail(CreateLostException(lease));
         grants.Notify();
         return true;
     }
@@ -232,7 +232,7 @@ internal sealed partial class LockTable : ILeaseTable
     private LockWaiter? Remove(IHolder holder, GrantMoment now, ref PendingGrants grants)
     {
         var held = _held[holder.Name];
-        held.Holders.Remove(holder.Place);
+        held.Holders.Remove(holder.Node);
         ClearLeader_NeedsGate(held);
         var upgrader = held.RemoveUpgrader(holder);
         GrantToWaiters(held, now, ref grants);
@@ -246,25 +246,25 @@ internal sealed partial class LockTable : ILeaseTable
         // No search runs until the victim of a cycle is due, so the last result might be outdated.
         if (_hasCycles && onConflict == OnConflict.Throw)
             Search();
-        if (Leave(waiter) is not { } holder)
+        if (RemoveWaiter(waiter) is not { } holder)
             return;
 
         var conflict = LockAttempt.Conflict(holder.ExpiresIn);
         if (onConflict == OnConflict.Throw && _recent.ExplainTimeout(waiter.Name, waiter.Request.Permits, wait, conflict.RetryAfter, Now) is { } deadlock)
-            waiter.Refuse(deadlock);
+            waiter.Fail(deadlock);
         else
-            waiter.End(conflict);
+            waiter.Complete(conflict);
     }
 
     private void Cancel(LockWaiter waiter, CancellationToken cancellationToken)
     {
-        if (Leave(waiter) is not null)
+        if (RemoveWaiter(waiter) is not null)
             waiter.Cancel(cancellationToken);
     }
 
     // Removes a waiter from the queue, or returns null if its wait has already completed. If a writer is removed, the readers behind it
     // might be able to acquire the lock.
-    private IHolder? Leave(LockWaiter waiter)
+    private IHolder? RemoveWaiter(LockWaiter waiter)
     {
         var now = _leases.Now();
         var grants = default(PendingGrants);

@@ -9,14 +9,14 @@ namespace RedisLocking.Contention;
 internal sealed class LockWaiter
 {
     private readonly TaskCompletionSource<LockAttempt> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly LinkedListNode<LockWaiter> _place;
+    private readonly LinkedListNode<LockWaiter> _node;
 
     public LockWaiter(LockName name, LockRequest request, LeaseTerms terms)
     {
         Name = name;
         Request = request;
         Terms = terms;
-        _place = new LinkedListNode<LockWaiter>(this);
+        _node = new LinkedListNode<LockWaiter>(this);
     }
 
     /// <summary>Creates a waiter for a reader that wants to become the writer.</summary>
@@ -35,25 +35,25 @@ internal sealed class LockWaiter
 
     public Task<LockAttempt> Outcome => _outcome.Task;
 
-    public bool IsQueued_NeedsGate() => _place.List is not null;
+    public bool IsQueued_NeedsGate() => _node.List is not null;
 
-    public void Join_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddLast(_place);
+    public void Join_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddLast(_node);
 
-    public void JoinAtHead_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddFirst(_place);
+    public void JoinAtHead_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddFirst(_node);
 
     /// <summary>Returns false if the waiter has already left the queue.</summary>
     public bool TryLeave_NeedsGate()
     {
-        if (_place.List is not { } queue)
+        if (_node.List is not { } queue)
             return false;
 
-        queue.Remove(_place);
+        queue.Remove(_node);
         return true;
     }
 
-    public void End(LockAttempt attempt) => _outcome.SetResult(attempt);
+    public void Complete(LockAttempt attempt) => _outcome.SetResult(attempt);
 
     public void Cancel(CancellationToken cancellationToken) => _outcome.SetCanceled(cancellationToken);
 
-    public void Refuse(Exception reason) => _outcome.SetException(reason);
+    public void Fail(Exception reason) => _outcome.SetException(reason);
 }

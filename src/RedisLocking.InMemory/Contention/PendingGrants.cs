@@ -35,6 +35,6 @@ internal struct PendingGrants
     {
         granted.Waiter.Upgrades?.EndReplaced(granted.Lease);
         granted.Lease.StartMaxHold();
-        granted.Waiter.End(LockAttempt.Granted(granted.Lease));
+        granted.Waiter.Complete(LockAttempt.Granted(granted.Lease));
     }
 }

@@ -6,5 +6,5 @@ namespace RedisLocking.DependencyInjection;
 internal sealed class InMemoryLockOptionsValidator : IValidateOptions<InMemoryLockOptions>
 {
     public ValidateOptionsResult Validate(string? name, InMemoryLockOptions options) =>
-        options.FindMistake() is { } mistake ? ValidateOptionsResult.Fail(mistake) : ValidateOptionsResult.Success;
+        options.Validate() is { } error ? ValidateOptionsResult.Fail(error) : ValidateOptionsResult.Success;
 }

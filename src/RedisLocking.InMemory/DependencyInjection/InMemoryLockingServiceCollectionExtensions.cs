@@ -45,7 +45,7 @@ public static class InMemoryLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(key);
-        var name = OptionsName.Of(key);
+        var name = OptionsName.FromKey(key);
         AddValidatedOptions(services, name, configure);
         services.TryAddKeyedSingleton(key, (provider, _) => Create(provider, name));
         AttributeGuards.Add(services);
@@ -57,7 +57,7 @@ public static class InMemoryLockingServiceCollectionExtensions
     private static void AddValidatedOptions(IServiceCollection services, string name, Action<InMemoryLockOptions>? configure)
     {
         var options = services.AddOptions<InMemoryLockOptions>(name)
-            .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.Runs(services))
+            .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.IsDevelopment(services))
             .ValidateOnStart();
         if (configure is not null)
             options.Configure(configure);
@@ -68,5 +68,5 @@ public static class InMemoryLockingServiceCollectionExtensions
         new InMemoryLockProvider(
             services.GetRequiredService<IOptionsMonitor<InMemoryLockOptions>>().Get(name),
             services.GetService<TimeProvider>(),
-            services.GetService<ILoggerFactory>()).ServingIn(services);
+            services.GetService<ILoggerFactory>()).ConfigureFor(services);
 }

@@ -36,7 +36,7 @@ public static class InMemoryOptimisticServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(key);
-        var name = OptionsName.Of(key);
+        var name = OptionsName.FromKey(key);
         AddOptions(services, name, configure);
         return services.AddKeyedSingleton<IVersionedStore>(key, (provider, _) => Create(provider, name));
     }

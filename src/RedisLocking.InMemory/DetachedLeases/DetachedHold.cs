@@ -4,7 +4,7 @@ using RedisLocking.Leases;
 namespace RedisLocking.DetachedLeases;
 
 /// <summary>Represents a detached lease among the holders of its lock. Unlike an ordinary lease in this process, it expires.</summary>
-internal sealed class DetachedHold : IHolder, IEnding
+internal sealed class DetachedHold : IHolder, ILifetimeOwner
 {
     private readonly TimeProvider _time;
     private readonly long _grantedAt;
@@ -20,12 +20,12 @@ internal sealed class DetachedHold : IHolder, IEnding
         Grant = grant;
         LeaseId = grant.LeaseId;
         Mode = mode;
-        Place = new LinkedListNode<IHolder>(this);
+        Node = new LinkedListNode<IHolder>(this);
     }
 
     public bool HasEnded => _alarm.IsStopped;
 
-    public void WhenEnded(Action act) => EndActions.Add(ref _whenEnded, act);
+    public void WhenEnded(Action action) => EndActions.Add(ref _whenEnded, action);
 
     public DetachedGrant Grant { get; }
 
@@ -35,7 +35,7 @@ internal sealed class DetachedHold : IHolder, IEnding
 
     public LockMode Mode { get; }
 
-    public LinkedListNode<IHolder> Place { get; }
+    public LinkedListNode<IHolder> Node { get; }
 
     /// <summary>
     /// Gets the leases through which this process holds the detached lease. It does not expire while there are any. Guarded by the table's
@@ -52,7 +52,7 @@ internal sealed class DetachedHold : IHolder, IEnding
     public void Renew_NeedsGate(GrantMoment now) => Volatile.Write(ref _renewedAt, Math.Max(_renewedAt, now.Timestamp));
 
     /// <summary>Determines whether the TTL has expired.</summary>
-    public bool IsOver_NeedsGate(GrantMoment now) => Attached.Count == 0 && _time.GetElapsedTime(_renewedAt, now.Timestamp) >= Grant.Ttl;
+    public bool IsExpired_NeedsGate(GrantMoment now) => Attached.Count == 0 && _time.GetElapsedTime(_renewedAt, now.Timestamp) >= Grant.Ttl;
 
     /// <summary>Invokes the callback when the current TTL expires. Later renewals don't reschedule the alarm.</summary>
     public void StartAlarm(Action callback) => _alarm.Start(Volatile.Read(ref _renewedAt), Grant.Ttl, callback);
@@ -64,10 +64,10 @@ internal sealed class DetachedHold : IHolder, IEnding
         _whenEnded?.Invoke();
     }
 
-    public void Revoke(string why)
+    public void Revoke(string reason)
     {
         StopAlarm();
         foreach (var lease in Attached) // No lease can attach after the detached lease is removed.
-            lease.Revoke(why);
+            lease.Revoke(reason);
     }
 }

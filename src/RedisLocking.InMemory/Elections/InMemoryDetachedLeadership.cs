@@ -9,7 +9,7 @@ internal sealed class InMemoryDetachedLeadership(DetachedGrant grant, LockTable 
 {
     public ValueTask<bool> ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
-        return AskAsync(() => Table.Proclaim(LeaseId, value), cancellationToken);
+        LeaderValue.Validate(value);
+        return ExecuteAsync(() => Table.Proclaim(LeaseId, value), cancellationToken);
     }
 }

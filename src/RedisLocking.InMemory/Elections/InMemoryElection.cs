@@ -32,7 +32,7 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
             if (table.IsClosed)
                 throw new LockUnavailableException(Name, $"The provider was disposed while election '{Name}' was observed.");
             var leader = table.FindLeader(Name, out var changes);
-            var change = sequence.Look(leader);
+            var change = sequence.Update(leader);
             if (change is not null)
                 yield return change;
             await changes.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -41,10 +41,10 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
 
     protected override async ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var asked = new CampaignWait(wait, table.Time);
+        var campaignWait = new CampaignWait(wait, table.Time);
         while (true)
         {
-            if (await candidate.TryAcquireAsync(asked.Left, cancellationToken).ConfigureAwait(false) is not InMemoryLeadership leadership)
+            if (await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false) is not InMemoryLeadership leadership)
                 return null;
             if (leadership.TryProclaim(value))
                 return leadership;

@@ -12,7 +12,7 @@ internal sealed class InMemoryLeadership(LeaseGrant grant, ILeaseTable table) : 
 
     public ValueTask ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
+        LeaderValue.Validate(value);
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled(cancellationToken);
 

@@ -36,36 +36,36 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
-        return Change(lease, (record, isHeld) =>
+        return UpdateAsync(lease, (record, isHeld) =>
         {
             var status = isHeld ? record.Status : throw JobLease.LostBeforeRun(lease.Name);
-            if (status.OutcomeOf(occurrence) is { } settled)
-                return JobStart.Refused(settled);
+            if (status.GetFinalOutcome(occurrence) is { } settled)
+                return JobStart.Rejected(settled);
             if (occurrence == status.LastStarted && record.Token == lease.FencingToken)
-                return JobStart.Of(status.Attempts);
+                return JobStart.Started(status.Attempts);
 
             var attempt = occurrence == status.LastStarted ? status.Attempts + 1 : 1;
             if (attempt > maxAttempts)
-                return JobStart.Refused(JobOutcome.GivenUp);
-            _records[lease.Name] = Started(record, lease, occurrence, attempt, scheduler);
-            return JobStart.Of(attempt);
+                return JobStart.Rejected(JobOutcome.GivenUp);
+            _records[lease.Name] = StartAttempt(record, lease, occurrence, attempt, scheduler);
+            return JobStart.Started(attempt);
         });
     }
 
     public ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
-        return Change(lease, (record, isHeld) =>
+        return UpdateAsync(lease, (record, isHeld) =>
         {
-            if (occurrence == record.Status.LastCompleted && record.Winner == lease.FencingToken)
+            if (occurrence == record.Status.LastCompleted && record.CompletedToken == lease.FencingToken)
                 return true;
             if (!isHeld)
                 return false;
-            if (record.Status.OutcomeOf(occurrence) is not null)
-                throw Occurrences.Settled(occurrence, lease.Name);
+            if (record.Status.GetFinalOutcome(occurrence) is not null)
+                throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
 
             var scheduler = record.Token == lease.FencingToken ? record.Status.StartedBy : null;
-            var status = (occurrence == record.Status.LastStarted ? record : Started(record, lease, occurrence, attempt: 1, scheduler)).Status;
+            var status = (occurrence == record.Status.LastStarted ? record : StartAttempt(record, lease, occurrence, attempt: 1, scheduler)).Status;
             status = status with { LastCompleted = status.LastStarted, LastSuccess = status.Now, StartedBy = scheduler };
             _records[lease.Name] = new Record(status, lease.FencingToken, lease.FencingToken);
             return true;
@@ -74,7 +74,7 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
 
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken)
     {
-        await Change(lease, (record, _) =>
+        await UpdateAsync(lease, (record, _) =>
         {
             var status = record.Status;
             var isRunning = record.Token == lease.FencingToken && status.LastStarted != status.LastCompleted && attempt > 0 && status.Attempts == attempt;
@@ -84,16 +84,16 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         }).ConfigureAwait(false);
     }
 
-    private static Record Started(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler) =>
-        occurrence - record.Status.Now > Occurrences.MostAhead
-            ? throw Occurrences.TooFarAhead(occurrence, lease.Name, record.Status.Now)
+    private static Record StartAttempt(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler) =>
+        occurrence - record.Status.Now > Occurrences.MaxAhead
+            ? throw Occurrences.CreateTooFarAheadException(occurrence, lease.Name, record.Status.Now)
             : record with
             {
                 Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt, StartedBy = scheduler },
                 Token = lease.FencingToken,
             };
 
-    private ValueTask<T> Change<T>(JobLease lease, Func<Record, bool, T> change)
+    private ValueTask<T> UpdateAsync<T>(JobLease lease, Func<Record, bool, T> change)
     {
         var now = time.GetUtcNow();
         return new(table.RunWithLease(lease.Name, lease.LeaseId, isHeld => change(Find(lease.Name, now), isHeld)));
@@ -101,10 +101,10 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
 
     private Record Find(LockName name, DateTimeOffset now) => _records.TryGetValue(name, out var record)
         ? record with { Status = record.Status with { Now = now } }
-        : new Record(new JobStatus(now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null), Token: null, Winner: null);
+        : new Record(new JobStatus(now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null), Token: null, CompletedToken: null);
 
     /// <param name="Status">The progress.</param>
     /// <param name="Token">The token of the last attempt.</param>
-    /// <param name="Winner">The token of the last attempt that was completed.</param>
-    private sealed record Record(JobStatus Status, FencingToken? Token, FencingToken? Winner);
+    /// <param name="CompletedToken">The token of the last attempt that was completed.</param>
+    private sealed record Record(JobStatus Status, FencingToken? Token, FencingToken? CompletedToken);
 }

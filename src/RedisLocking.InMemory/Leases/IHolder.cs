@@ -17,9 +17,9 @@ internal interface IHolder
     /// <summary>
     /// Gets the node in the lock's list of holders. The node belongs to no list after the holder is removed. The table's gate guards it.
     /// </summary>
-    LinkedListNode<IHolder> Place { get; }
+    LinkedListNode<IHolder> Node { get; }
 
     /// <summary>Notifies the holder that the table has revoked its lease. Call this method outside the gate.</summary>
-    /// <param name="why">The reason, as a clause that completes an error message.</param>
-    void Revoke(string why);
+    /// <param name="reason">The reason, as a clause that completes an error message.</param>
+    void Revoke(string reason);
 }

@@ -26,5 +26,5 @@ internal interface ILeaseTable
     /// <summary>
     /// Runs an action with the leases that still hold their locks. No lock changes its holder while the action runs.
     /// </summary>
-    void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> act);
+    void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> action);
 }

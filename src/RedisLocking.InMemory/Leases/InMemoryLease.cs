@@ -10,15 +10,15 @@ namespace RedisLocking.Leases;
 /// is force-released, and the next waiter then acquires the lock. It's also lost if the provider is disposed, but the lock then remains
 /// held, because the holder's code might still be running.
 /// </summary>
-internal class InMemoryLease : LockLease, IHolder, IEnding
+internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
 {
     private readonly long _grantedAt;
     private readonly TimeProvider _time;
     private readonly ILeaseTable _table;
-    private long _minHoldFrom;
+    private long _minHoldStart;
     private Alarm? _maxHold;
     private Action? _whenEnded;
-    private string? _whyLost;
+    private string? _lossReason;
     private bool _providerDisposed;
     private InMemoryLease? _writer;
 
@@ -28,8 +28,8 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
         Name = grant.Name;
         LeaseId = grant.LeaseId;
         Terms = grant.Terms;
-        Place = new LinkedListNode<IHolder>(this);
-        _grantedAt = _minHoldFrom = grant.GrantedAt;
+        Node = new LinkedListNode<IHolder>(this);
+        _grantedAt = _minHoldStart = grant.GrantedAt;
         _time = grant.Time;
         _table = table;
     }
@@ -40,7 +40,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     /// </summary>
     public bool HasEnded => !IsLive && (!WasUpgraded || Volatile.Read(ref _writer) is { HasEnded: true });
 
-    public void WhenEnded(Action act) => EndActions.Add(ref _whenEnded, act);
+    public void WhenEnded(Action action) => EndActions.Add(ref _whenEnded, action);
 
     public override LockName Name { get; }
 
@@ -57,14 +57,14 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
 
     public virtual LockMode Mode => LockMode.Exclusive;
 
-    public LinkedListNode<IHolder> Place { get; }
+    public LinkedListNode<IHolder> Node { get; }
 
     /// <summary>Gets the remaining TTL, as a store would return it. It is always the full TTL, unless MaxHold elapses sooner.</summary>
-    public TimeSpan ExpiresIn => HoldLeft is { } left && left < Terms.Ttl ? TimeSpan.FromTicks(Math.Max(0, left.Ticks)) : Terms.Ttl;
+    public TimeSpan ExpiresIn => RemainingHoldTime is { } remaining && remaining < Terms.Ttl ? TimeSpan.FromTicks(Math.Max(0, remaining.Ticks)) : Terms.Ttl;
 
-    protected override string WhyLost => _whyLost ?? $"it was held for its MaxHold of {Terms.MaxHold}";
+    protected override string LossReason => _lossReason ?? $"it was held for its MaxHold of {Terms.MaxHold}";
 
-    private TimeSpan? HoldLeft => Terms.MaxHold - _time.GetElapsedTime(_grantedAt);
+    private TimeSpan? RemainingHoldTime => Terms.MaxHold - _time.GetElapsedTime(_grantedAt);
 
     /// <summary>Gets the table that has the lease.</summary>
     public ILeaseTable Table => _table;
@@ -72,9 +72,9 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     public override FlowRules Rules => _table.Rules;
 
     /// <summary>Returns the remaining minimum hold time, or null if none remains.</summary>
-    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_minHoldFrom, now.Timestamp));
+    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_minHoldStart, now.Timestamp));
 
-    public override void RestartMinHold() => _minHoldFrom = _time.GetTimestamp();
+    public override void RestartMinHold() => _minHoldStart = _time.GetTimestamp();
 
     /// <summary>Completes the replacement of this lease after an upgrade or downgrade.</summary>
     public void EndReplaced(InMemoryLease next)
@@ -107,22 +107,22 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
         Revoke("its provider was disposed");
     }
 
-    public void Revoke(string why)
+    public void Revoke(string reason)
     {
-        Interlocked.CompareExchange(ref _whyLost, why, null);
+        Interlocked.CompareExchange(ref _lossReason, reason, null);
         Lose();
     }
 
-    protected override bool IsExpired() => HoldLeft <= TimeSpan.Zero;
+    protected override bool IsExpired() => RemainingHoldTime <= TimeSpan.Zero;
 
     protected override ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl) => new(_table.Detach(this, ttl));
 
-    protected override void BeginRelease(TaskCompletionSource<bool> answer)
+    protected override void BeginRelease(TaskCompletionSource<bool> completion)
     {
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = !_providerDisposed && IsExpired();
-        var wasHeld = _table.EndHold(this, keepsMinHold: !expired && !IsGivenBack);
-        answer.SetResult(wasHeld && !expired);
+        var wasHeld = _table.EndHold(this, keepsMinHold: !expired && !IsUnused);
+        completion.SetResult(wasHeld && !expired);
     }
 
     protected override void OnEnded(bool lost)

@@ -10,7 +10,7 @@ namespace RedisLocking.Leases;
 /// </summary>
 internal sealed class LeaseSource(TimeProvider time)
 {
-    private static readonly ConcurrentDictionary<DateTimeOffset, StrongBox<long>> ByStartOfClock = new();
+    private static readonly ConcurrentDictionary<DateTimeOffset, StrongBox<long>> CountersByClockStart = new();
 
     private readonly LeaseIds _ids = new(time);
     private StrongBox<long> _lastToken = new();
@@ -24,7 +24,7 @@ internal sealed class LeaseSource(TimeProvider time)
     public void ContinueTokens()
     {
         if (time != TimeProvider.System)
-            _lastToken = ByStartOfClock.GetOrAdd(time.GetUtcNow(), _lastToken);
+            _lastToken = CountersByClockStart.GetOrAdd(time.GetUtcNow(), _lastToken);
     }
 
     /// <summary>

@@ -7,19 +7,19 @@ internal sealed class ReleasedHold : IHolder
 {
     private readonly TimeProvider _time;
     private readonly long _releasedAt;
-    private readonly TimeSpan _rest;
+    private readonly TimeSpan _remaining;
     private readonly HoldAlarm _alarm;
 
-    public ReleasedHold(IHolder released, TimeSpan rest, TimeProvider time, GrantMoment now)
+    public ReleasedHold(IHolder released, TimeSpan remaining, TimeProvider time, GrantMoment now)
     {
         _time = time;
         _releasedAt = now.Timestamp;
-        _rest = rest;
+        _remaining = remaining;
         _alarm = new HoldAlarm(time);
         Name = released.Name;
         LeaseId = LeaseIdText.Released(released.LeaseId);
         Mode = released.Mode;
-        Place = new LinkedListNode<IHolder>(this);
+        Node = new LinkedListNode<IHolder>(this);
     }
 
     public LockName Name { get; }
@@ -28,14 +28,14 @@ internal sealed class ReleasedHold : IHolder
 
     public LockMode Mode { get; }
 
-    public LinkedListNode<IHolder> Place { get; }
+    public LinkedListNode<IHolder> Node { get; }
 
-    public TimeSpan ExpiresIn => TimeSpan.FromTicks(Math.Max(0, (_rest - _time.GetElapsedTime(_releasedAt)).Ticks));
+    public TimeSpan ExpiresIn => TimeSpan.FromTicks(Math.Max(0, (_remaining - _time.GetElapsedTime(_releasedAt)).Ticks));
 
     /// <summary>Invokes the callback when the remaining time has elapsed. Call this method once, outside the gate.</summary>
-    public void StartAlarm(Action callback) => _alarm.Start(_releasedAt, _rest, callback);
+    public void StartAlarm(Action callback) => _alarm.Start(_releasedAt, _remaining, callback);
 
     public void StopAlarm() => _alarm.Stop();
 
-    public void Revoke(string why) => StopAlarm();
+    public void Revoke(string reason) => StopAlarm();
 }

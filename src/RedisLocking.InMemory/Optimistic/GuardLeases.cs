@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 internal static class GuardLeases
 {
     /// <exception cref="ArgumentException">A lease does not belong to an <see cref="InMemoryLockProvider"/>.</exception>
-    public static IReadOnlyCollection<InMemoryLease> Of(TransactionRequest request)
+    public static IReadOnlyCollection<InMemoryLease> GetLeases(TransactionRequest request)
     {
         var leases = new HashSet<InMemoryLease>();
         Collect(request, leases);
@@ -15,7 +15,7 @@ internal static class GuardLeases
 
     /// <summary>Returns the table that all of the leases belong to.</summary>
     /// <exception cref="ArgumentException">The leases belong to multiple providers.</exception>
-    public static ILeaseTable TableOf(IReadOnlyCollection<InMemoryLease> leases)
+    public static ILeaseTable GetTable(IReadOnlyCollection<InMemoryLease> leases)
     {
         var first = leases.First();
         return leases.FirstOrDefault(lease => lease.Table != first.Table) is { } other
@@ -26,8 +26,8 @@ internal static class GuardLeases
 
     private static void Collect(TransactionRequest request, HashSet<InMemoryLease> leases)
     {
-        var lifetimes = request.Then.Concat(request.Else).Select(one => one.Lifetime?.Lease);
-        foreach (var lease in request.Comparisons.Select(one => one.Lease).Concat(lifetimes).OfType<ILockLease>())
+        var lifetimes = request.Then.Concat(request.Else).Select(item => item.Lifetime?.Lease);
+        foreach (var lease in request.Comparisons.Select(item => item.Lease).Concat(lifetimes).OfType<ILockLease>())
         {
             leases.Add(lease as InMemoryLease
                 ?? throw new ArgumentException(
@@ -36,7 +36,7 @@ internal static class GuardLeases
                     nameof(request)));
         }
 
-        foreach (var nested in request.Then.Concat(request.Else).Select(one => one.Transaction).OfType<TransactionRequest>())
+        foreach (var nested in request.Then.Concat(request.Else).Select(item => item.Transaction).OfType<TransactionRequest>())
             Collect(nested, leases);
     }
 }

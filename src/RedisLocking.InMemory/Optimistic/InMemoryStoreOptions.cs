@@ -11,5 +11,5 @@ public sealed class InMemoryStoreOptions
     /// <c>SerializerOptions.TypeInfoResolverChain.Insert(0, MyContext.Default)</c>.
     /// </summary>
     /// <value>Default: the web defaults of ASP.NET Core, with camel case.</value>
-    public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.Usual();
+    public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.CreateDefault();
 }

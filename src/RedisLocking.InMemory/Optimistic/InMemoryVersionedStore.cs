@@ -20,7 +20,7 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     /// <param name="timeProvider">The clock for revisions and for the pauses between attempts. If null, the system clock is used.</param>
     public InMemoryVersionedStore(InMemoryStoreOptions? options = null, TimeProvider? timeProvider = null)
     {
-        SerializerOptions = JsonSettings.Frozen((options ?? new InMemoryStoreOptions()).SerializerOptions);
+        SerializerOptions = JsonSettings.CreateReadOnlyCopy((options ?? new InMemoryStoreOptions()).SerializerOptions);
         TimeProvider = timeProvider ?? TimeProvider.System;
         _lifetimes = new MemoryLifetimes(_entries, _gate, Now);
         _history = new MemoryHistory(_entries, _lifetimes, _gate, TimeProvider, Now);
@@ -42,14 +42,14 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<TransactionReply>(cancellationToken);
 
-        var leases = GuardLeases.Of(request);
-        var owners = LifetimeOwners.Of(request);
+        var leases = GuardLeases.GetLeases(request);
+        var owners = LifetimeOwners.FindAll(request);
         TransactionReply? reply = null;
         if (leases.Count == 0)
             reply = Execute(request, new HashSet<InMemoryLease>(), owners);
         else
-            GuardLeases.TableOf(leases).RunWithLeases(leases, held => reply = Execute(request, held, owners));
-        _lifetimes.Follow(_history, owners.Values);
+            GuardLeases.GetTable(leases).RunWithLeases(leases, held => reply = Execute(request, held, owners));
+        _lifetimes.Track(_history, owners.Values);
         return new(reply!);
     }
 
@@ -61,7 +61,7 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         var now = Now();
         lock (_gate)
         {
-            _lifetimes.RemoveEnded_NeedsGate(_history, now);
+            _lifetimes.RemoveExpired_NeedsGate(_history, now);
             var page = _entries.Index.Find(request.Range, request.After).Take(request.Limit + 1).ToList();
             return new(new RangeReply(
                 [.. page.Take(request.Limit).Select(key => _entries.Entries[key])],
@@ -74,17 +74,17 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     /// <inheritdoc/>
     public ISequence Sequence(string name, SequenceOptions? options = null)
     {
-        EntryNames.ThrowIfNoName(name);
+        EntryNames.ThrowIfInvalidSequenceName(name);
         return new MemorySequence(name, options, _entries.Numbers, _gate);
     }
 
-    private TransactionReply Execute(TransactionRequest request, IReadOnlySet<InMemoryLease> held, IReadOnlyDictionary<Lifetime, IEnding> owners)
+    private TransactionReply Execute(TransactionRequest request, IReadOnlySet<InMemoryLease> held, IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners)
     {
         // The clock may be the application's code, so it is read outside the gate.
         var now = Now();
         lock (_gate)
         {
-            _lifetimes.RemoveEnded_NeedsGate(_history, now);
+            _lifetimes.RemoveExpired_NeedsGate(_history, now);
             var step = new MemoryStep(_entries, _history, _lifetimes, held, owners, now);
             return step.Commit(step.Execute(request));
         }

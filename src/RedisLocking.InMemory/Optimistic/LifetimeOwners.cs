@@ -9,14 +9,14 @@ internal static class LifetimeOwners
 {
     /// <summary>Returns the owner of each lifetime. Detached leases that no longer exist are omitted.</summary>
     /// <exception cref="ArgumentException">A lease or a session does not belong to an <see cref="InMemoryLockProvider"/>.</exception>
-    public static IReadOnlyDictionary<Lifetime, IEnding> Of(TransactionRequest request)
+    public static IReadOnlyDictionary<Lifetime, ILifetimeOwner> FindAll(TransactionRequest request)
     {
-        var owners = new Dictionary<Lifetime, IEnding>();
+        var owners = new Dictionary<Lifetime, ILifetimeOwner>();
         Collect(request, owners);
         return owners;
     }
 
-    private static void Collect(TransactionRequest request, Dictionary<Lifetime, IEnding> owners)
+    private static void Collect(TransactionRequest request, Dictionary<Lifetime, ILifetimeOwner> owners)
     {
         foreach (var operation in request.Then.Concat(request.Else))
         {
@@ -27,7 +27,7 @@ internal static class LifetimeOwners
         }
     }
 
-    private static IEnding? Find(Lifetime lifetime)
+    private static ILifetimeOwner? Find(Lifetime lifetime)
     {
         switch (lifetime)
         {

@@ -8,9 +8,9 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
 {
     private const int PageSize = 100;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
-    private KeptStates? _states;
+    private RetainedStates? _states;
     private TaskCompletionSource _changed = NewSignal();
 
     public ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
@@ -23,7 +23,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
             if (_states is null)
             {
                 committed.Revision = Math.Max(committed.Revision + 1, time);
-                _states = new KeptStates(committed, lifetimes, committed.Revision);
+                _states = new RetainedStates(committed, lifetimes, committed.Revision);
             }
 
             _states.Limits = limits;
@@ -38,7 +38,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         lock (gate)
         {
             _states = null;
-            TellWatchers();
+            NotifyWatchers();
         }
 
         return ValueTask.CompletedTask;
@@ -46,11 +46,11 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
 
     public ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
-        HistoryRules.ThrowIfNoRevision(revision, nameof(revision));
+        HistoryRules.ValidateRevision(revision, nameof(revision));
         cancellationToken.ThrowIfCancellationRequested();
         var time = now();
         lock (gate)
-            States_NeedsGate(time).DropUntil(Math.Min(revision, committed.Revision));
+            GetStates_NeedsGate(time).DropUntil(Math.Min(revision, committed.Revision));
         return ValueTask.CompletedTask;
     }
 
@@ -68,7 +68,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
         var (changes, reached, hasMore) = Scan(range, after, last, limit, cancellationToken);
-        return new(ChangePages.OfRead(changes, reached, hasMore));
+        return new(ChangePages.CreateForRead(changes, reached, hasMore));
     }
 
     public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
@@ -81,7 +81,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         var time = now();
         lock (gate)
         {
-            States_NeedsGate(time);
+            GetStates_NeedsGate(time);
             position = after ?? ChangePosition.EndOf(committed.Revision);
         }
 
@@ -92,7 +92,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
             lock (gate)
                 changed = _changed.Task;
             (var changes, position, var hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
-            if (ChangePages.OfWatch(changes, position, hasMore, ref reported) is { } page)
+            if (ChangePages.CreateForWatch(changes, position, hasMore, ref reported) is { } page)
                 yield return page;
             else if (!hasMore)
                 await WaitAsync(changed, cancellationToken).ConfigureAwait(false);
@@ -100,41 +100,41 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     }
 
     /// <summary>Records the states that a transaction is about to change. The caller must hold the gate.</summary>
-    public void Keep(IEnumerable<string> changed, long revision)
+    public void Record(IEnumerable<string> changed, long revision)
     {
-        if (_states?.Keep(changed, revision) == true)
-            TellWatchers();
+        if (_states?.Record(changed, revision) == true)
+            NotifyWatchers();
     }
 
     private (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(
         KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken)
     {
-        HistoryRules.ThrowIfNoPage(range, after, last, limit);
+        HistoryRules.ValidatePageRequest(range, after, last, limit);
         cancellationToken.ThrowIfCancellationRequested();
         var time = now();
         lock (gate)
-            return States_NeedsGate(time).Scan(range, after, last, limit);
+            return GetStates_NeedsGate(time).Scan(range, after, last, limit);
     }
 
     private ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
-        HistoryRules.ThrowIfUnreadable(keys, revision);
+        HistoryRules.ValidateRead(keys, revision);
         cancellationToken.ThrowIfCancellationRequested();
         var time = now();
         lock (gate)
-            return new(States_NeedsGate(time).Read(keys, revision, isTime));
+            return new(GetStates_NeedsGate(time).Read(keys, revision, isTime));
     }
 
     // Waits until the next change, or until the next entry expires.
     private async Task WaitAsync(Task changed, CancellationToken cancellationToken)
     {
         var time = now();
-        TimeSpan? nextEnd;
+        TimeSpan? nextExpiration;
         lock (gate)
-            nextEnd = lifetimes.NextEnd_NeedsGate(time);
+            nextExpiration = lifetimes.GetTimeUntilNextExpiration_NeedsGate(time);
         try
         {
-            await changed.WaitAsync(nextEnd < LongestWait ? nextEnd.Value : LongestWait, clock, cancellationToken).ConfigureAwait(false);
+            await changed.WaitAsync(nextExpiration < MaxWait ? nextExpiration.Value : MaxWait, clock, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -144,17 +144,17 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void TellWatchers()
+    private void NotifyWatchers()
     {
         _changed.SetResult();
         _changed = NewSignal();
     }
 
     // Returns the retained states. Like every call to the store, it first removes the entries that have expired.
-    private KeptStates States_NeedsGate(long time)
+    private RetainedStates GetStates_NeedsGate(long time)
     {
-        var states = _states ?? throw HistoryRules.NoHistory();
-        lifetimes.RemoveEnded_NeedsGate(this, time);
+        var states = _states ?? throw HistoryRules.CreateNotEnabledException();
+        lifetimes.RemoveExpired_NeedsGate(this, time);
         return states;
     }
 }

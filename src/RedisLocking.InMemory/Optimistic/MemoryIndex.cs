@@ -18,13 +18,13 @@ internal sealed class MemoryIndex
 
     public void Add(string key)
     {
-        foreach (var member in MembersOf(key))
+        foreach (var member in GetMembers(key))
             _members.Add(member);
     }
 
     public void Remove(string key)
     {
-        foreach (var member in MembersOf(key))
+        foreach (var member in GetMembers(key))
             _members.Remove(member);
     }
 
@@ -63,14 +63,14 @@ internal sealed class MemoryIndex
         return index >= 0 ? index + 1 : ~index;
     }
 
-    private static IEnumerable<string> MembersOf(string key) =>
-        EntryNames.GroupOf(key) is { } group ? ["k" + key, $"g{group}}}{key}"] : ["k" + key];
+    private static IEnumerable<string> GetMembers(string key) =>
+        EntryNames.FindGroup(key) is { } group ? ["k" + key, $"g{group}}}{key}"] : ["k" + key];
 
     // UTF-8 byte order is code point order. In UTF-16, surrogates sort before some single-unit characters, so they are moved to the end.
-    private static int CompareBytes(string one, string other)
+    private static int CompareBytes(string left, string right)
     {
-        var same = one.AsSpan().CommonPrefixLength(other);
-        return same == one.Length || same == other.Length ? one.Length.CompareTo(other.Length) : Order(one[same]).CompareTo(Order(other[same]));
+        var commonLength = left.AsSpan().CommonPrefixLength(right);
+        return commonLength == left.Length || commonLength == right.Length ? left.Length.CompareTo(right.Length) : Order(left[commonLength]).CompareTo(Order(right[commonLength]));
 
         static int Order(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
     }

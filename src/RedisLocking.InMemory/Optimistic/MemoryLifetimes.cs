@@ -8,30 +8,30 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> now)
 {
-    private readonly Dictionary<string, MemoryEnd> _ends = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, MemoryExpiration> _expirations = new(StringComparer.Ordinal);
     private readonly SortedSet<(long Time, string Key)> _byTime = new(Comparer<(long Time, string Key)>.Create(CompareExpirations));
-    private readonly Dictionary<IEnding, HashSet<string>> _byOwner = [];
-    private readonly HashSet<IEnding> _followed = [];
+    private readonly Dictionary<ILifetimeOwner, HashSet<string>> _byOwner = [];
+    private readonly HashSet<ILifetimeOwner> _tracked = [];
 
     /// <summary>Returns the time until the next entry with a TTL expires, or null if there is none. The caller must hold the gate.</summary>
-    public TimeSpan? NextEnd_NeedsGate(long time) =>
+    public TimeSpan? GetTimeUntilNextExpiration_NeedsGate(long time) =>
         _byTime.Count > 0 ? TimeSpan.FromMicroseconds(Math.Max(_byTime.Min.Time - time, 1)) : null;
 
     /// <summary>Returns the expiration time of an entry, or null if it has no TTL. The caller must hold the gate.</summary>
-    public long? EndTime_NeedsGate(string key) => _ends.GetValueOrDefault(key)?.Time;
+    public long? GetExpirationTime_NeedsGate(string key) => _expirations.GetValueOrDefault(key)?.Time;
 
-    /// <summary>Sets the expiration of an entry, or clears it if <paramref name="end"/> is null. The caller must hold the gate.</summary>
-    public void Set_NeedsGate(string key, MemoryEnd? end)
+    /// <summary>Sets the expiration of an entry, or clears it if <paramref name="expiration"/> is null. The caller must hold the gate.</summary>
+    public void Set_NeedsGate(string key, MemoryExpiration? expiration)
     {
-        if (_ends.Remove(key, out var previous))
+        if (_expirations.Remove(key, out var previous))
             RemoveFromIndexes_NeedsGate(key, previous);
-        if (end is null)
+        if (expiration is null)
             return;
 
-        _ends[key] = end;
-        if (end.Time is { } time)
+        _expirations[key] = expiration;
+        if (expiration.Time is { } time)
             _byTime.Add((time, key));
-        if (end.Owner is not { } owner)
+        if (expiration.Owner is not { } owner)
             return;
         if (!_byOwner.TryGetValue(owner, out var keys))
             _byOwner[owner] = keys = new(StringComparer.Ordinal);
@@ -39,7 +39,7 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     }
 
     /// <summary>Removes the expired entries. Call this method before reading anything, while holding the gate.</summary>
-    public void RemoveEnded_NeedsGate(MemoryHistory history, long time)
+    public void RemoveExpired_NeedsGate(MemoryHistory history, long time)
     {
         if (_byTime.Count > 0 && _byTime.Min.Time <= time)
             Remove_NeedsGate(history, [.. _byTime.TakeWhile(expiration => expiration.Time <= time).Select(expiration => expiration.Key)], time);
@@ -49,39 +49,39 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     /// Arranges for the entries of leases and sessions to be removed when those become invalid. Call this method after the entries are
     /// written, without holding a gate.
     /// </summary>
-    public void Follow(MemoryHistory history, IEnumerable<IEnding> owners)
+    public void Track(MemoryHistory history, IEnumerable<ILifetimeOwner> owners)
     {
         foreach (var owner in owners)
         {
             lock (gate)
             {
-                if (!_followed.Add(owner))
+                if (!_tracked.Add(owner))
                     continue;
             }
 
-            owner.WhenEnded(() => RemoveOf(history, owner));
+            owner.WhenEnded(() => RemoveOwnedEntries(history, owner));
             if (owner.HasEnded)
-                RemoveOf(history, owner);
+                RemoveOwnedEntries(history, owner);
         }
     }
 
-    private void RemoveOf(MemoryHistory history, IEnding owner)
+    private void RemoveOwnedEntries(MemoryHistory history, ILifetimeOwner owner)
     {
         var time = now();
         lock (gate)
         {
-            _followed.Remove(owner);
-            RemoveEnded_NeedsGate(history, time);
+            _tracked.Remove(owner);
+            RemoveExpired_NeedsGate(history, time);
             if (_byOwner.TryGetValue(owner, out var keys))
                 Remove_NeedsGate(history, [.. keys], time);
         }
     }
 
-    private void RemoveFromIndexes_NeedsGate(string key, MemoryEnd end)
+    private void RemoveFromIndexes_NeedsGate(string key, MemoryExpiration expiration)
     {
-        if (end.Time is { } time)
+        if (expiration.Time is { } time)
             _byTime.Remove((time, key));
-        if (end.Owner is not { } owner)
+        if (expiration.Owner is not { } owner)
             return;
         var keys = _byOwner[owner];
         keys.Remove(key);
@@ -94,13 +94,13 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
 
     private void Remove_NeedsGate(MemoryHistory history, IReadOnlyList<string> keys, long time)
     {
-        foreach (var some in keys.Chunk(StoreLimits.MaxOperations))
+        foreach (var batch in keys.Chunk(StoreLimits.MaxOperations))
         {
-            var step = new MemoryStep(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, IEnding>(), time);
-            step.Commit(step.Execute(new TransactionRequest([], [.. some.Select(Operation.Delete)], [])));
+            var step = new MemoryStep(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
+            step.Commit(step.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], [])));
         }
     }
 }
 
 /// <summary>Specifies when an entry expires: at a Unix time in microseconds, or together with a lease or session.</summary>
-internal sealed record MemoryEnd(long? Time, IEnding? Owner);
+internal sealed record MemoryExpiration(long? Time, ILifetimeOwner? Owner);

@@ -10,15 +10,15 @@ internal sealed class MemoryNumbers
 
     /// <summary>Gets the next number, and the range that applies.</summary>
     /// <param name="name">The name of the sequence.</param>
-    /// <param name="named">The range that the application specified, or null.</param>
+    /// <param name="requestedRange">The range that the application specified, or null.</param>
     /// <exception cref="SequenceRangeException">The sequence has a different stored range.</exception>
-    public (long Next, SequenceOptions Range) Find(string name, SequenceOptions? named)
+    public (long Next, SequenceOptions Range) Find(string name, SequenceOptions? requestedRange)
     {
-        var own = _ranges.GetValueOrDefault(name);
-        if (own is not null && named is not null && own != named)
-            throw new SequenceRangeException(name, own);
-        var range = own ?? named ?? SequenceOptions.Unbounded;
-        return (SequenceSteps.Within(range, _next.GetValueOrDefault(name, range.Minimum)), range);
+        var storedRange = _ranges.GetValueOrDefault(name);
+        if (storedRange is not null && requestedRange is not null && storedRange != requestedRange)
+            throw new SequenceRangeException(name, storedRange);
+        var range = storedRange ?? requestedRange ?? SequenceOptions.Unbounded;
+        return (SequenceSteps.ClampToRange(range, _next.GetValueOrDefault(name, range.Minimum)), range);
     }
 
     public void Set(string name, long next) => _next[name] = next;

@@ -4,14 +4,14 @@ namespace RedisLocking.Optimistic;
 
 /// <summary>Represents a sequence of an <see cref="InMemoryVersionedStore"/>.</summary>
 /// <param name="name">The name of the sequence.</param>
-/// <param name="named">The range that the application specified, or null.</param>
+/// <param name="requestedRange">The range that the application specified, or null.</param>
 /// <param name="numbers">The next numbers of all sequences.</param>
 /// <param name="gate">The store's gate.</param>
-internal sealed class MemorySequence(string name, SequenceOptions? named, MemoryNumbers numbers, Lock gate) : ISequence
+internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemoryNumbers numbers, Lock gate) : ISequence
 {
     public string Name => name;
 
-    public SequenceOptions Options => named ?? SequenceOptions.Unbounded;
+    public SequenceOptions Options => requestedRange ?? SequenceOptions.Unbounded;
 
     public ValueTask<SequenceRange> NextAsync(int count = 1, CancellationToken cancellationToken = default)
     {
@@ -19,8 +19,8 @@ internal sealed class MemorySequence(string name, SequenceOptions? named, Memory
         SequenceSteps.ThrowIfMoreThanRange(Options, name, count);
         lock (gate)
         {
-            var (first, range) = numbers.Find(name, named);
-            numbers.Set(name, SequenceSteps.After(range, first, count) ?? throw SequenceSteps.TooFew(range, name, first, count));
+            var (first, range) = numbers.Find(name, requestedRange);
+            numbers.Set(name, SequenceSteps.Advance(range, first, count) ?? throw SequenceSteps.CreateExhaustedException(range, name, first, count));
             return new(new SequenceRange(first, count, range));
         }
     }
@@ -29,7 +29,7 @@ internal sealed class MemorySequence(string name, SequenceOptions? named, Memory
     {
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
-            return new(numbers.Find(name, named).Next);
+            return new(numbers.Find(name, requestedRange).Next);
     }
 
     public ValueTask SetAsync(long number, CancellationToken cancellationToken = default)
@@ -37,7 +37,7 @@ internal sealed class MemorySequence(string name, SequenceOptions? named, Memory
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
         {
-            SequenceSteps.ThrowIfOutside(numbers.Find(name, named).Range, name, number);
+            SequenceSteps.ThrowIfOutside(numbers.Find(name, requestedRange).Range, name, number);
             numbers.Set(name, number);
         }
 
@@ -49,10 +49,10 @@ internal sealed class MemorySequence(string name, SequenceOptions? named, Memory
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
         {
-            var (next, range) = numbers.Find(name, named);
+            var (next, range) = numbers.Find(name, requestedRange);
             if (amount < range.Minimum - next || amount > range.Maximum + 1 - next)
-                throw SequenceSteps.Outside(range, name, next, amount);
-            var after = SequenceSteps.Wrapped(range, next + amount);
+                throw SequenceSteps.CreateOutOfRangeException(range, name, next, amount);
+            var after = SequenceSteps.Wrap(range, next + amount);
             numbers.Set(name, after);
             return new(after);
         }
@@ -61,10 +61,10 @@ internal sealed class MemorySequence(string name, SequenceOptions? named, Memory
     public ValueTask<bool> TryReturnAsync(SequenceRange returned, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        SequenceSteps.ThrowIfNone(returned);
+        SequenceSteps.ThrowIfEmpty(returned);
         lock (gate)
         {
-            var (next, range) = numbers.Find(name, named);
+            var (next, range) = numbers.Find(name, requestedRange);
             if (!SequenceSteps.AreLast(range, next, returned))
                 return new(false);
             numbers.Set(name, returned.First);

@@ -13,19 +13,19 @@ internal sealed class MemoryStep(
     MemoryHistory history,
     MemoryLifetimes lifetimes,
     IReadOnlySet<InMemoryLease> held,
-    IReadOnlyDictionary<Lifetime, IEnding> owners,
+    IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners,
     long now)
 {
     private readonly Dictionary<string, StoredEntry?> _entries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, MemoryGroup?> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _next = new(StringComparer.Ordinal);
-    private readonly OrderedDictionary<string, VersionConflict> _stale = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, MemoryEnd> _ends = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, VersionConflict> _conflicts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, MemoryExpiration> _expirations = new(StringComparer.Ordinal);
     private readonly long _revision = Math.Max(committed.Revision + 1, now);
 
     public TransactionReply Execute(TransactionRequest request)
     {
-        var succeeded = request.Comparisons.All(Holds);
+        var succeeded = request.Comparisons.All(IsMet);
         return new TransactionReply(succeeded, 0, [.. (succeeded ? request.Then : request.Else).Select(Execute)]);
     }
 
@@ -33,13 +33,13 @@ internal sealed class MemoryStep(
     /// <exception cref="VersionConflictException">An entry did not have the version that a put expected.</exception>
     public TransactionReply Commit(TransactionReply reply)
     {
-        if (_stale.Count > 0)
-            throw new VersionConflictException([.. _stale.Values]);
-        history.Keep(_entries.Where(one => one.Value is not null || committed.Entries.ContainsKey(one.Key)).Select(one => one.Key), _revision);
+        if (_conflicts.Count > 0)
+            throw new VersionConflictException([.. _conflicts.Values]);
+        history.Record(_entries.Where(item => item.Value is not null || committed.Entries.ContainsKey(item.Key)).Select(item => item.Key), _revision);
         foreach (var (key, entry) in _entries)
         {
             Set(committed.Entries, key, entry);
-            lifetimes.Set_NeedsGate(key, _ends.GetValueOrDefault(key));
+            lifetimes.Set_NeedsGate(key, _expirations.GetValueOrDefault(key));
             if (entry is null)
                 committed.Index.Remove(key);
             else
@@ -52,7 +52,7 @@ internal sealed class MemoryStep(
             committed.Numbers.Set(name, next);
         if (_entries.Count > 0)
             committed.Revision = _revision;
-        return At(reply, committed.Revision);
+        return WithRevision(reply, committed.Revision);
 
         static void Set<T>(Dictionary<string, T> table, string key, T? value)
             where T : class
@@ -64,10 +64,10 @@ internal sealed class MemoryStep(
         }
     }
 
-    private static TransactionReply At(TransactionReply reply, long revision) => reply with
+    private static TransactionReply WithRevision(TransactionReply reply, long revision) => reply with
     {
         Revision = revision,
-        Replies = [.. reply.Replies.Select(one => one.Transaction is { } nested ? one with { Transaction = At(nested, revision) } : one)],
+        Replies = [.. reply.Replies.Select(item => item.Transaction is { } nested ? item with { Transaction = WithRevision(nested, revision) } : item)],
     };
 
     private OperationReply Execute(Operation operation) => operation.Kind switch
@@ -77,39 +77,39 @@ internal sealed class MemoryStep(
         OperationKind.Delete => new OperationReply(DeletedVersion: Delete(operation.Key)),
         OperationKind.GetGroup when FindGroup(operation.Key) is { } group => new OperationReply(GroupVersion: group.Version) { ChangedMember = group.Changed },
         OperationKind.GetGroup => new OperationReply(),
-        OperationKind.Next => Take(operation),
+        OperationKind.Next => Allocate(operation),
         _ => new OperationReply(Transaction: Execute(operation.Transaction!)),
     };
 
-    private bool Holds(Comparison comparison) => comparison.Target switch
+    private bool IsMet(Comparison comparison) => comparison.Target switch
     {
         ComparisonTarget.Lease => held.Contains((InMemoryLease)comparison.Lease!),
-        ComparisonTarget.Text or ComparisonTarget.Number or ComparisonTarget.Json => ValueOrder.Holds(comparison, Find(comparison.Key)),
-        ComparisonTarget.Version => Holds(comparison, Find(comparison.Key)?.Version ?? 0),
-        ComparisonTarget.CreateRevision => Holds(comparison, Find(comparison.Key)?.CreateRevision ?? 0),
-        ComparisonTarget.ModifyRevision => Holds(comparison, Find(comparison.Key)?.ModifyRevision ?? 0),
-        ComparisonTarget.ChangeCount => Holds(comparison, Find(comparison.Key) is { } entry ? entry.Version - entry.CreateRevision + 1 : 0),
-        ComparisonTarget.NextNumber => Holds(comparison, FindNext(comparison.Key, comparison.Range).Next),
-        _ => Holds(comparison, FindGroup(comparison.Key)?.Version ?? 0),
+        ComparisonTarget.Text or ComparisonTarget.Number or ComparisonTarget.Json => ValueOrder.IsMet(comparison, Find(comparison.Key)),
+        ComparisonTarget.Version => IsMet(comparison, Find(comparison.Key)?.Version ?? 0),
+        ComparisonTarget.CreateRevision => IsMet(comparison, Find(comparison.Key)?.CreateRevision ?? 0),
+        ComparisonTarget.ModifyRevision => IsMet(comparison, Find(comparison.Key)?.ModifyRevision ?? 0),
+        ComparisonTarget.ChangeCount => IsMet(comparison, Find(comparison.Key) is { } entry ? entry.Version - entry.CreateRevision + 1 : 0),
+        ComparisonTarget.NextNumber => IsMet(comparison, FindNext(comparison.Key, comparison.Range).Next),
+        _ => IsMet(comparison, FindGroup(comparison.Key)?.Version ?? 0),
     };
 
-    private static bool Holds(Comparison comparison, long number) =>
-        ValueOrder.Holds(comparison.Operator, number.CompareTo(long.Parse(comparison.Operand, CultureInfo.InvariantCulture)));
+    private static bool IsMet(Comparison comparison, long number) =>
+        ValueOrder.IsMet(comparison.Operator, number.CompareTo(long.Parse(comparison.Operand, CultureInfo.InvariantCulture)));
 
     private StoredEntry? Find(string key) => _entries.TryGetValue(key, out var entry) ? entry : committed.Entries.GetValueOrDefault(key);
 
     private MemoryGroup? FindGroup(string name) => _groups.TryGetValue(name, out var group) ? group : committed.Groups.GetValueOrDefault(name);
 
-    private (long Next, SequenceOptions Range) FindNext(string name, SequenceOptions? named)
+    private (long Next, SequenceOptions Range) FindNext(string name, SequenceOptions? requestedRange)
     {
-        var (next, range) = committed.Numbers.Find(name, named);
+        var (next, range) = committed.Numbers.Find(name, requestedRange);
         return (_next.GetValueOrDefault(name, next), range);
     }
 
-    private OperationReply Take(Operation operation)
+    private OperationReply Allocate(Operation operation)
     {
         var (next, range) = FindNext(operation.Key, operation.Range);
-        var after = SequenceSteps.After(range, next, operation.Count) ?? throw SequenceSteps.TooFew(range, operation.Key, next, operation.Count);
+        var after = SequenceSteps.Advance(range, next, operation.Count) ?? throw SequenceSteps.CreateExhaustedException(range, operation.Key, next, operation.Count);
         if (operation.Count > 0)
             _next[operation.Key] = after;
         return new OperationReply { NextNumber = next, Range = range };
@@ -122,7 +122,7 @@ internal sealed class MemoryStep(
         var copy = operation.Value.ToArray();
         var before = Find(key);
         if (operation.ExpectedVersion is { } expected)
-            Expect(key, expected, before);
+            CheckVersion(key, expected, before);
         var after = before switch
         {
             null => new StoredEntry(key, copy, _revision, _revision, _revision),
@@ -130,28 +130,28 @@ internal sealed class MemoryStep(
             _ => before with { Value = copy, Version = before.Version + 1, ModifyRevision = _revision },
         };
         _entries[key] = after;
-        _ends.Remove(key);
+        _expirations.Remove(key);
         if (operation.Lifetime is { } lifetime)
-            _ends[key] = EndOf(lifetime);
-        RaiseGroup(key, before is null ? 1 : 0);
+            _expirations[key] = GetExpiration(lifetime);
+        UpdateGroup(key, before is null ? 1 : 0);
         return after;
     }
 
-    private MemoryEnd EndOf(Lifetime lifetime)
+    private MemoryExpiration GetExpiration(Lifetime lifetime)
     {
         if (lifetime.Ttl is { } ttl)
-            return new MemoryEnd(now + (ttl.Ticks / TimeSpan.TicksPerMicrosecond), Owner: null);
+            return new MemoryExpiration(now + (ttl.Ticks / TimeSpan.TicksPerMicrosecond), Owner: null);
         var owner = owners.GetValueOrDefault(lifetime);
         var isHeld = owner is InMemoryLease lease ? held.Contains(lease) : owner is { HasEnded: false };
-        return isHeld ? new MemoryEnd(Time: null, owner) : throw LifetimeRules.Ended(lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name ?? "session");
+        return isHeld ? new MemoryExpiration(Time: null, owner) : throw LifetimeRules.CreateLeaseLostException(lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name ?? "session");
     }
 
     // The version before the transaction is also accepted, because only this transaction can have changed the entry since then.
-    private void Expect(string key, long version, StoredEntry? now)
+    private void CheckVersion(string key, long version, StoredEntry? current)
     {
         var entry = committed.Entries.GetValueOrDefault(key);
-        if (version != (now?.Version ?? 0) && version != (entry?.Version ?? 0))
-            _stale.TryAdd(key, new VersionConflict(key, version, entry));
+        if (version != (current?.Version ?? 0) && version != (entry?.Version ?? 0))
+            _conflicts.TryAdd(key, new VersionConflict(key, version, entry));
     }
 
     private long Delete(string key)
@@ -159,16 +159,16 @@ internal sealed class MemoryStep(
         if (Find(key) is not { } before)
             return 0;
         _entries[key] = null;
-        _ends.Remove(key);
-        RaiseGroup(key, -1);
+        _expirations.Remove(key);
+        UpdateGroup(key, -1);
         return before.Version;
     }
 
-    private void RaiseGroup(string key, int members)
+    private void UpdateGroup(string key, int memberDelta)
     {
-        if (EntryNames.GroupOf(key) is not { } name)
+        if (EntryNames.FindGroup(key) is not { } name)
             return;
-        var count = (FindGroup(name)?.Members ?? 0) + members;
+        var count = (FindGroup(name)?.Members ?? 0) + memberDelta;
         _groups[name] = count > 0 ? new MemoryGroup(_revision, count, key) : null;
     }
 }

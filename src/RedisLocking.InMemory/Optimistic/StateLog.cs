@@ -6,27 +6,27 @@ namespace RedisLocking.Optimistic;
 /// <summary>Represents a list of states in the order of their positions. Adding, removing and finding a state take logarithmic time.</summary>
 internal sealed class StateLog
 {
-    private static readonly Comparer<KeptState> ByPosition =
-        Comparer<KeptState>.Create(static (left, right) => ChangePositions.Order.Compare(left.Position, right.Position));
+    private static readonly Comparer<RetainedState> ByPosition =
+        Comparer<RetainedState>.Create(static (left, right) => ChangePositions.Order.Compare(left.Position, right.Position));
 
-    private readonly ImmutableSortedSet<KeptState>.Builder _states = ImmutableSortedSet.CreateBuilder(ByPosition);
+    private readonly ImmutableSortedSet<RetainedState>.Builder _states = ImmutableSortedSet.CreateBuilder(ByPosition);
 
     public int Count => _states.Count;
 
     /// <summary>Gets the oldest state, or null if the log is empty.</summary>
-    public KeptState? First => _states.Min;
+    public RetainedState? First => _states.Min;
 
     /// <summary>Gets the newest state, or null if the log is empty.</summary>
-    public KeptState? Last => _states.Max;
+    public RetainedState? Last => _states.Max;
 
-    public void Add(KeptState state) => _states.Add(state);
+    public void Add(RetainedState state) => _states.Add(state);
 
-    public void Remove(KeptState state) => _states.Remove(state);
+    public void Remove(RetainedState state) => _states.Remove(state);
 
     /// <summary>Enumerates the states after a position. The log must not be modified during the enumeration.</summary>
-    public IEnumerable<KeptState> GetAfter(ChangePosition position)
+    public IEnumerable<RetainedState> GetAfter(ChangePosition position)
     {
-        var match = _states.IndexOf(new KeptState("", position, Since: 0, Before: null, End: null));
+        var match = _states.IndexOf(new RetainedState("", position, Since: 0, Before: null, ExpiresAt: null));
         for (var index = match >= 0 ? match + 1 : ~match; index < _states.Count; index++)
             yield return _states[index];
     }
@@ -37,5 +37,5 @@ internal sealed class StateLog
 /// <param name="Position">The position of the change.</param>
 /// <param name="Since">The revision of the previous change.</param>
 /// <param name="Before">The entry before the change, or null.</param>
-/// <param name="End">The expiration time of that entry, or null.</param>
-internal sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);
+/// <param name="ExpiresAt">The expiration time of that entry, or null.</param>
+internal sealed record RetainedState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? ExpiresAt);

@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic;
 /// <summary>Compares a value with a string or a number.</summary>
 internal static class ValueOrder
 {
-    public static bool Holds(ComparisonOperator @operator, int order) => @operator switch
+    public static bool IsMet(ComparisonOperator @operator, int order) => @operator switch
     {
         ComparisonOperator.Equal => order == 0,
         ComparisonOperator.NotEqual => order != 0,
@@ -17,7 +17,7 @@ internal static class ValueOrder
     };
 
     /// <exception cref="InvalidOperationException">A greater-than or less-than comparison was applied to a value of a different type.</exception>
-    public static bool Holds(Comparison comparison, StoredEntry? entry)
+    public static bool IsMet(Comparison comparison, StoredEntry? entry)
     {
         if (entry is null)
             return comparison.Operator == ComparisonOperator.NotEqual;
@@ -31,14 +31,14 @@ internal static class ValueOrder
         if (isComparable)
         {
             var order = comparison.Target == ComparisonTarget.Text
-                ? Order(reader.GetString()!, comparison.Operand)
-                : Order(reader.GetDouble(), comparison.Operand);
-            return Holds(comparison.Operator, order);
+                ? CompareTo(reader.GetString()!, comparison.Operand)
+                : CompareTo(reader.GetDouble(), comparison.Operand);
+            return IsMet(comparison.Operator, order);
         }
 
         if (comparison.Operator is ComparisonOperator.Equal or ComparisonOperator.NotEqual)
             return comparison.Operator == ComparisonOperator.NotEqual;
-        throw new InvalidOperationException(EntryNames.NotComparable(comparison.Key, Kind(reader.TokenType), comparison.Target));
+        throw new InvalidOperationException(EntryNames.NotComparable(comparison.Key, DescribeType(reader.TokenType), comparison.Target));
     }
 
     private static bool HasContent(StoredEntry entry, string json)
@@ -48,11 +48,11 @@ internal static class ValueOrder
         return JsonElement.DeepEquals(value.RootElement, other.RootElement);
     }
 
-    private static int Order(string text, string other) => Encoding.UTF8.GetBytes(text).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other));
+    private static int CompareTo(string text, string other) => Encoding.UTF8.GetBytes(text).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other));
 
-    private static int Order(double number, string other) => number.CompareTo(double.Parse(other, CultureInfo.InvariantCulture));
+    private static int CompareTo(double number, string other) => number.CompareTo(double.Parse(other, CultureInfo.InvariantCulture));
 
-    private static string Kind(JsonTokenType type) => type switch
+    private static string DescribeType(JsonTokenType type) => type switch
     {
         JsonTokenType.String => "a string",
         JsonTokenType.Number => "a number",

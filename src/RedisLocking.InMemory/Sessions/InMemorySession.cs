@@ -8,7 +8,7 @@ using RedisLocking.Leases;
 namespace RedisLocking.Sessions;
 
 /// <summary>Represents an in-memory session. It needs no renewal, and only groups leases that are closed together.</summary>
-internal sealed class InMemorySession : ILockSession, IEnding
+internal sealed class InMemorySession : ILockSession, ILifetimeOwner
 {
     private readonly string _id = SessionText.NewId();
     private readonly CancellationTokenSource _lost = new();
@@ -26,20 +26,20 @@ internal sealed class InMemorySession : ILockSession, IEnding
 
     public bool HasEnded => _isClosed || _lost.IsCancellationRequested;
 
-    public void WhenEnded(Action act) => EndActions.Add(ref _whenEnded, act);
+    public void WhenEnded(Action action) => EndActions.Add(ref _whenEnded, action);
 
     public TimeSpan Ttl => _terms.Ttl;
 
     public CancellationToken Lost => _lost.Token;
 
-    public IDistributedLock Mutex(LockName name) => Lock(name, LockRequest.Mutex);
+    public IDistributedLock Mutex(LockName name) => CreateLock(name, LockRequest.Mutex);
 
-    public IElection Election(LockName name) => new InMemoryElection(Lock(name, LockRequest.Leader), _table);
+    public IElection Election(LockName name) => new InMemoryElection(CreateLock(name, LockRequest.Leader), _table);
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<InMemoryLock, InMemorySession>(
-            locks, this, static (part, session) => part.IsOf(session._table) && part.Terms.Session == session._id);
+        var parts = JointParts.Flatten<InMemoryLock, InMemorySession>(
+            locks, this, static (part, session) => part.BelongsTo(session._table) && part.Terms.Session == session._id);
         ThrowIfClosed();
         return parts is [var only] ? only : new InMemoryJointLock(parts, _table);
     }
@@ -64,7 +64,7 @@ internal sealed class InMemorySession : ILockSession, IEnding
         _whenEnded?.Invoke();
     }
 
-    private InMemoryLock Lock(LockName name, LockRequest request)
+    private InMemoryLock CreateLock(LockName name, LockRequest request)
     {
         ArgumentNullException.ThrowIfNull(name);
         ThrowIfClosed();

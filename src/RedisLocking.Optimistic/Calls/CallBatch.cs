@@ -33,12 +33,12 @@ internal sealed class CallBatch
     public bool IsLarge => _calls.Exists(static call => call.Meter is { AreLarge: true });
 
     /// <summary>Passes the reply task of a sent copy of this batch to the meters of its pending calls.</summary>
-    public void OnSent(Task answer)
+    public void OnSent(Task reply)
     {
         foreach (var call in _calls)
         {
             if (!call.IsCompleted)
-                call.Meter?.OnSent(answer);
+                call.Meter?.OnSent(reply);
         }
     }
 
@@ -57,13 +57,13 @@ internal sealed class CallBatch
     /// <summary>Builds the arguments of the script. A call that has completed keeps its position, but is not sent again.</summary>
     /// <param name="number">The number of this script call, or 0 if it changes nothing.</param>
     /// <param name="recordTtl">The time for which its record is retained, in milliseconds.</param>
-    public RedisValue[] ArgumentsOf(RedisValue number, RedisValue recordTtl)
+    public RedisValue[] BuildArguments(RedisValue number, RedisValue recordTtl)
     {
         var arguments = new RedisValue[2 + _calls.Count];
         arguments[0] = number;
         arguments[1] = recordTtl;
         for (var index = 0; index < _calls.Count; index++)
-            arguments[2 + index] = _calls[index].IsCompleted ? EmptyPartOf(_calls[index]) : _calls[index].Arguments;
+            arguments[2 + index] = _calls[index].IsCompleted ? CreateEmptyPart(_calls[index]) : _calls[index].Arguments;
         return arguments;
     }
 
@@ -72,9 +72,9 @@ internal sealed class CallBatch
     /// <param name="cluster">Whether all keys must be in one hash slot.</param>
     /// <param name="lane">The lane of this script call, or null if it changes nothing.</param>
     /// <exception cref="ArgumentException">The keys are in multiple hash slots.</exception>
-    public RedisKey[] KeysOf(StoreKeys keys, bool cluster, string? lane)
+    public RedisKey[] BuildKeys(StoreKeys keys, bool cluster, string? lane)
     {
-        StoreKey? first = cluster ? FirstOfSingleSlot(keys.Partition) : null;
+        StoreKey? first = cluster ? GetFirstKeyOfSingleSlot(keys.Partition) : null;
         var found = new List<RedisKey> { lane is null ? _calls[0].Keys[0].Text : keys.Lane(lane, first) };
         if (Kind.HasRevision)
             found.Add(keys.Revision(first));
@@ -87,14 +87,14 @@ internal sealed class CallBatch
         return [.. found];
     }
 
-    private static byte[] EmptyPartOf(StoreCall call)
+    private static byte[] CreateEmptyPart(StoreCall call)
     {
         var part = new PartWriter();
         part.Add(call.Keys.Count);
         return part.ToArray();
     }
 
-    private StoreKey FirstOfSingleSlot(string? partition)
+    private StoreKey GetFirstKeyOfSingleSlot(string? partition)
     {
         var first = _calls[0].Keys[0];
         if (first.Tag.Length == 0)

@@ -14,7 +14,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
 {
     // Two batches keep Redis busy while one reply is being processed. With more, the batches would be smaller and each call would cost
     // more.
-    private const int UsualInFlight = 2;
+    private const int DefaultMaxInFlight = 2;
 
     // On a slow network, a call can't afford to wait for another call's round trip, so more batches are sent. This limit bounds what is
     // sent to a stalled server.
@@ -32,7 +32,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         lock (_gate)
         {
             _waiting.Enqueue(call);
-            batch = TakeNext_NeedsGate(UsualInFlight + _slow.Count);
+            batch = TakeNext_NeedsGate(DefaultMaxInFlight + _slow.Count);
         }
 
         if (batch is not null)
@@ -44,16 +44,16 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         var sending = sender.SendAsync(batch, OnSlow);
         while (true)
         {
-            var answers = await sending.ConfigureAwait(false);
+            var replies = await sending.ConfigureAwait(false);
             if (TakeNextAfterCompletion(batch) is not { } next)
             {
-                DeliverAnswers(batch, answers);
+                DeliverReplies(batch, replies);
                 return;
             }
 
             // Send the next batch before the replies are processed, so that Redis can work in the meantime.
             sending = sender.SendAsync(next, OnSlow);
-            DeliverAnswers(batch, answers);
+            DeliverReplies(batch, replies);
             batch = next;
         }
     }
@@ -72,15 +72,15 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
             _ = SendBatchesAsync(next);
     }
 
-    private void DeliverAnswers(CallBatch batch, PartAnswer[]? answers)
+    private void DeliverReplies(CallBatch batch, PartReply[]? replies)
     {
-        for (var index = 0; index < answers?.Length; index++)
+        for (var index = 0; index < replies?.Length; index++)
         {
             var call = batch.Calls[index];
-            var answer = answers[index];
+            var reply = replies[index];
             if (call.IsCompleted)
                 continue;
-            if (answer.Error is { } error && batch.Script.NeedsFlag(error))
+            if (reply.Error is { } error && batch.Script.NeedsFlag(error))
             {
                 // Continue to use the flagged script, because most later calls need the same undeclared keys, such as the index keys.
                 _script = batch.Script.Flagged;
@@ -88,7 +88,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
             }
             else
             {
-                call.OnAnswer(answer);
+                call.OnReply(reply);
             }
         }
     }
@@ -99,7 +99,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         {
             _inFlight--;
             _slow.Remove(batch);
-            return TakeNext_NeedsGate(UsualInFlight + _slow.Count);
+            return TakeNext_NeedsGate(DefaultMaxInFlight + _slow.Count);
         }
     }
 

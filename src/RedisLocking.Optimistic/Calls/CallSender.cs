@@ -19,9 +19,9 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     /// <summary>Returns the replies in the order of the calls, or null if all calls were completed with an exception.</summary>
     /// <param name="batch">The calls.</param>
     /// <param name="onSlow">Called after each attempt that leaves the batch in flight.</param>
-    public async Task<PartAnswer[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)
+    public async Task<PartReply[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)
     {
-        var lane = batch.Kind.Writes ? _lanes.Take() : null;
+        var lane = batch.Kind.Writes ? _lanes.Rent() : null;
         try
         {
             return await SendAsync(batch, lane, onSlow).ConfigureAwait(false);
@@ -40,14 +40,14 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         }
     }
 
-    private async Task<PartAnswer[]?> SendAsync(CallBatch batch, string? lane, Action<CallBatch> onSlow)
+    private async Task<PartReply[]?> SendAsync(CallBatch batch, string? lane, Action<CallBatch> onSlow)
     {
         RedisValue number = lane is null ? 0 : _lanes.NextNumber();
-        var sending = new ResentCall(_resender, batch.Script, cluster => batch.KeysOf(keys, cluster, lane)) { IsLarge = batch.IsLarge, OnSent = batch.OnSent };
+        var sending = new ResentCall(_resender, batch.Script, cluster => batch.BuildKeys(keys, cluster, lane)) { IsLarge = batch.IsLarge, OnSent = batch.OnSent };
         StoreFailure? failure = null;
         while (true)
         {
-            EndCallsThatAreOver(batch, sending, failure);
+            CompleteFailedOrCanceledCalls(batch, sending, failure);
 
             // The reply to a previous copy has a part for each call that was sent, so calls can be removed only if no copy might have run.
             if (!sending.MayHaveRun)
@@ -59,26 +59,26 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
 
             try
             {
-                var answer = await sending.AttemptAsync(batch.ArgumentsOf(number, RecordTtl), deadline).ConfigureAwait(false);
-                return PartAnswer.Split((RedisResult[])answer!, batch.Calls.Count);
+                var reply = await sending.AttemptAsync(batch.BuildArguments(number, RecordTtl), deadline).ConfigureAwait(false);
+                return PartReply.Split((RedisResult[])reply!, batch.Calls.Count);
             }
-            catch (StoreFailure known)
+            catch (StoreFailure attemptFailure)
             {
-                failure = known;
+                failure = attemptFailure;
             }
         }
     }
 
-    private void EndCallsThatAreOver(CallBatch batch, ResentCall sending, StoreFailure? failure)
+    private void CompleteFailedOrCanceledCalls(CallBatch batch, ResentCall sending, StoreFailure? failure)
     {
         var mayHaveHappened = sending.MayHaveRun && batch.Kind.Writes;
         foreach (var call in batch.Calls)
         {
             if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
                 call.Cancel();
-            else if (sending.IsRefused || call.Deadline - runner.Clock.Now <= ScriptRunner.TooShort)
+            else if (sending.IsRejected || call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime)
                 call.OnFailure(
-                    new StoreUnavailableException(call.Name, failure?.Message ?? runner.WhyNoAnswer ?? ServerErrors.NoAnswer, mayHaveHappened, failure));
+                    new StoreUnavailableException(call.Name, failure?.Message ?? runner.LastTransientError ?? ServerErrors.NoAnswer, mayHaveHappened, failure));
         }
     }
 }

@@ -9,9 +9,9 @@ namespace RedisLocking.Optimistic.Calls;
 internal readonly record struct Growth(long Bytes, bool IsIndex = false)
 {
     // The overhead in Redis for a key, its group, and its entries in the index, the history and the list of lifetimes.
-    private const int Records = 512;
+    private const int OverheadBytes = 512;
     private const int CopiesOfKey = 4;
 
     /// <summary>Estimates the bytes for a new key. The Redis allocator rounds the size of a value up by as much as a quarter.</summary>
-    public static long OfKey(string key, int valueBytes = 0) => Records + (CopiesOfKey * key.Length) + valueBytes + (valueBytes / 4);
+    public static long EstimateForKey(string key, int valueBytes = 0) => OverheadBytes + (CopiesOfKey * key.Length) + valueBytes + (valueBytes / 4);
 }

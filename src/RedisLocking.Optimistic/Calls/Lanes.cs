@@ -16,7 +16,7 @@ internal sealed class Lanes
     private long _calls;
 
     /// <summary>Rents a lane that no other call is using.</summary>
-    public string Take() => _free.TryPop(out var lane)
+    public string Rent() => _free.TryPop(out var lane)
         ? lane
         : string.Create(CultureInfo.InvariantCulture, $"{_client}:{Interlocked.Increment(ref _count)}");
 

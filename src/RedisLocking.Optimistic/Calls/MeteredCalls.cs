@@ -6,13 +6,13 @@ namespace RedisLocking.Optimistic.Calls;
 /// </summary>
 internal sealed class MeteredCalls
 {
-    private static readonly AsyncLocal<MeteredCalls?> OfFlow = new();
+    private static readonly AsyncLocal<MeteredCalls?> CurrentMeter = new();
 
     private readonly Lock _gate = new();
-    private readonly List<Task> _unanswered = [];
+    private readonly List<Task> _pendingReplies = [];
 
     /// <summary>Gets the meter of the current async flow, or null if the flow hasn't called <see cref="Begin"/>.</summary>
-    public static MeteredCalls? Current => OfFlow.Value;
+    public static MeteredCalls? Current => CurrentMeter.Value;
 
     /// <summary>
     /// Gets a delegate that runs before each call that can add data to the store, and throws to reject the call. Its result is disposed
@@ -30,15 +30,15 @@ internal sealed class MeteredCalls
     public bool AreLarge { get; set; }
 
     /// <summary>Meters the calls of this flow, until the calling async method returns.</summary>
-    public void Begin() => OfFlow.Value = this;
+    public void Begin() => CurrentMeter.Value = this;
 
     /// <summary>Tracks the reply task of a sent copy of a call.</summary>
-    public void OnSent(Task answer)
+    public void OnSent(Task reply)
     {
         lock (_gate)
         {
-            _unanswered.RemoveAll(static earlier => earlier.IsCompleted);
-            _unanswered.Add(answer);
+            _pendingReplies.RemoveAll(static pending => pending.IsCompleted);
+            _pendingReplies.Add(reply);
         }
     }
 
@@ -46,13 +46,13 @@ internal sealed class MeteredCalls
     /// Disposes <paramref name="memory"/> when Redis has replied to everything that was sent so far, or the client has abandoned the
     /// connection.
     /// </summary>
-    public async Task ReleaseWhenAnsweredAsync(IDisposable memory)
+    public async Task ReleaseAfterRepliesAsync(IDisposable memory)
     {
-        Task[] answers;
+        Task[] replies;
         lock (_gate)
-            answers = [.. _unanswered];
-        foreach (var answer in answers)
-            await answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            replies = [.. _pendingReplies];
+        foreach (var reply in replies)
+            await reply.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         memory.Dispose();
     }
 }

@@ -29,11 +29,11 @@ internal sealed class PartWriter
         Count++;
         if (number is >= 0 and <= 127)
         {
-            Take(1)[0] = (byte)number;
+            Append(1)[0] = (byte)number;
             return;
         }
 
-        var bytes = Take(1 + sizeof(long));
+        var bytes = Append(1 + sizeof(long));
         bytes[0] = Int64;
         BinaryPrimitives.WriteInt64BigEndian(bytes[1..], number);
     }
@@ -41,21 +41,21 @@ internal sealed class PartWriter
     public void Add(string text)
     {
         var length = Encoding.UTF8.GetByteCount(text);
-        Encoding.UTF8.GetBytes(text, TakeText(length));
+        Encoding.UTF8.GetBytes(text, AppendText(length));
     }
 
-    public void Add(ReadOnlySpan<byte> text) => text.CopyTo(TakeText(text.Length));
+    public void Add(ReadOnlySpan<byte> text) => text.CopyTo(AppendText(text.Length));
 
     /// <summary>Reserves space for a number that is set later with <see cref="Set"/>.</summary>
     public int Reserve()
     {
         Count++;
-        var place = _length;
-        Take(HeaderLength)[0] = UInt32;
-        return place;
+        var offset = _length;
+        Append(HeaderLength)[0] = UInt32;
+        return offset;
     }
 
-    public void Set(int place, int number) => BinaryPrimitives.WriteUInt32BigEndian(_bytes.AsSpan(place + 1), (uint)number);
+    public void Set(int offset, int number) => BinaryPrimitives.WriteUInt32BigEndian(_bytes.AsSpan(offset + 1), (uint)number);
 
     /// <summary>Returns the finished array.</summary>
     public byte[] ToArray()
@@ -65,35 +65,35 @@ internal sealed class PartWriter
         return _bytes[.._length];
     }
 
-    private Span<byte> TakeText(int length)
+    private Span<byte> AppendText(int length)
     {
         Count++;
         switch (length)
         {
             case < 32:
-                Take(1)[0] = (byte)(FixedText | length);
+                Append(1)[0] = (byte)(FixedText | length);
                 break;
             case <= byte.MaxValue:
-                var short8 = Take(2);
-                short8[0] = Text8;
-                short8[1] = (byte)length;
+                var header8 = Append(2);
+                header8[0] = Text8;
+                header8[1] = (byte)length;
                 break;
             case <= ushort.MaxValue:
-                var medium = Take(1 + sizeof(ushort));
-                medium[0] = Text16;
-                BinaryPrimitives.WriteUInt16BigEndian(medium[1..], (ushort)length);
+                var header16 = Append(1 + sizeof(ushort));
+                header16[0] = Text16;
+                BinaryPrimitives.WriteUInt16BigEndian(header16[1..], (ushort)length);
                 break;
             default:
-                var long32 = Take(1 + sizeof(uint));
-                long32[0] = Text32;
-                BinaryPrimitives.WriteUInt32BigEndian(long32[1..], (uint)length);
+                var header32 = Append(1 + sizeof(uint));
+                header32[0] = Text32;
+                BinaryPrimitives.WriteUInt32BigEndian(header32[1..], (uint)length);
                 break;
         }
 
-        return Take(length);
+        return Append(length);
     }
 
-    private Span<byte> Take(int length)
+    private Span<byte> Append(int length)
     {
         if (_bytes.Length - _length < length)
             Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, _length + length));

@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic.Calls;
 internal abstract class StoreCall(CallKind kind, string name)
 {
     // Resume the caller on another thread. On the client's thread, it would delay the replies to other calls.
-    private readonly TaskCompletionSource<PartAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<PartReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public CallKind Kind => kind;
 
@@ -33,18 +33,18 @@ internal abstract class StoreCall(CallKind kind, string name)
     public CancellationToken CancellationToken { get; set; }
 
     /// <summary>Gets the reply of the script.</summary>
-    public Task<PartAnswer> Answer => _answer.Task;
+    public Task<PartReply> Reply => _reply.Task;
 
-    public bool IsCompleted => _answer.Task.IsCompleted;
+    public bool IsCompleted => _reply.Task.IsCompleted;
 
-    public void OnAnswer(PartAnswer answer) => _answer.TrySetResult(answer);
+    public void OnReply(PartReply reply) => _reply.TrySetResult(reply);
 
-    public void OnFailure(Exception failure) => _answer.TrySetException(failure);
+    public void OnFailure(Exception failure) => _reply.TrySetException(failure);
 
-    public void Cancel() => _answer.TrySetCanceled(CancellationToken);
+    public void Cancel() => _reply.TrySetCanceled(CancellationToken);
 
     /// <summary>Converts an error of the script to an exception.</summary>
-    public virtual Exception Explain(string error)
+    public virtual Exception ToException(string error)
     {
         var failure = ServerErrors.OfLayout(error, kind.Script);
         return new StoreUnavailableException(Name, failure.Message, mayHaveHappened: false, failure);

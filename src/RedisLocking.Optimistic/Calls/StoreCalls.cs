@@ -15,12 +15,12 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
     /// <param name="call">The call. It can be sent only once.</param>
     /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <exception cref="StoreUnavailableException">Redis did not respond within the timeout, or returned an error.</exception>
-    public Task<PartAnswer> RunAsync(StoreCall call, CancellationToken cancellationToken) =>
+    public Task<PartReply> RunAsync(StoreCall call, CancellationToken cancellationToken) =>
         call is { Meter: { Admit: not null } meter, Growth: { Bytes: > 0 } growth }
             ? AdmitAndSendAsync(call, meter, growth, cancellationToken)
             : SendAsync(call, cancellationToken);
 
-    private async Task<PartAnswer> AdmitAndSendAsync(StoreCall call, MeteredCalls meter, Growth growth, CancellationToken cancellationToken)
+    private async Task<PartReply> AdmitAndSendAsync(StoreCall call, MeteredCalls meter, Growth growth, CancellationToken cancellationToken)
     {
         var admitted = await meter.Admit!(growth, cancellationToken).ConfigureAwait(false);
         try
@@ -30,26 +30,26 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
         finally
         {
             if (admitted is not null)
-                _ = meter.ReleaseWhenAnsweredAsync(admitted);
+                _ = meter.ReleaseAfterRepliesAsync(admitted);
         }
     }
 
-    private async Task<PartAnswer> SendAsync(StoreCall call, CancellationToken cancellationToken)
+    private async Task<PartReply> SendAsync(StoreCall call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         call.CancellationToken = cancellationToken;
-        var began = runner.Clock.Now;
-        call.Deadline = began + operationDeadline;
+        var startedAt = runner.Clock.Now;
+        call.Deadline = startedAt + operationDeadline;
         _queues.GetOrAdd(call.Kind, static (kind, calls) => new CallQueue(kind.Script, calls._sender, calls.Runner), this).Send(call);
         try
         {
-            var answer = await call.Answer.ConfigureAwait(false);
-            return answer.Error is { } error ? throw call.Explain(error) : answer;
+            var reply = await call.Reply.ConfigureAwait(false);
+            return reply.Error is { } error ? throw call.ToException(error) : reply;
         }
         finally
         {
-            if (metrics.MeasuresCalls && !call.Answer.IsCanceled)
-                metrics.Called(call.Kind.Script.Operation, call.Answer is { IsCompletedSuccessfully: true, Result.Error: null }, runner.Clock.Now - began);
+            if (metrics.MeasuresCalls && !call.Reply.IsCanceled)
+                metrics.RecordCall(call.Kind.Script.Operation, call.Reply is { IsCompletedSuccessfully: true, Result.Error: null }, runner.Clock.Now - startedAt);
         }
     }
 

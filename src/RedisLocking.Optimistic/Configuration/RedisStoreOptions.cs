@@ -52,7 +52,7 @@ public sealed class RedisStoreOptions : IRedisOptions
     /// <c>SerializerOptions.TypeInfoResolverChain.Insert(0, MyContext.Default)</c>.
     /// </summary>
     /// <value>Default: the web defaults of ASP.NET Core, with camel case.</value>
-    public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.Usual();
+    public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.CreateDefault();
 
     /// <inheritdoc cref="IRedisOptions.SettingWarnings"/>
     internal IReadOnlyList<string> SettingWarnings { get; set; } = [];

@@ -91,7 +91,7 @@ public static class RedisOptimisticServiceCollectionExtensions
         this IServiceCollection services, object? key, Action<OptionsBuilder<RedisStoreOptions>> configure, Func<IServiceProvider, IConnectionMultiplexer>? connection)
     {
         ArgumentNullException.ThrowIfNull(services);
-        var name = key is null ? Options.Options.DefaultName : OptionsName.Of(key);
+        var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
         configure(services.AddOptions<RedisStoreOptions>(name).AddSettingsMonitor().ValidateOnStart());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RedisStoreOptions>, RedisStoreOptionsValidator>());
         StartConnector.Add<IVersionedStore>(services, key);

@@ -34,16 +34,16 @@ internal sealed class StoreMetrics : IDisposable
 
     public bool MeasuresCalls => _calls.Enabled;
 
-    public void Called(string operation, bool succeeded, TimeSpan duration) =>
+    public void RecordCall(string operation, bool succeeded, TimeSpan duration) =>
         _calls.Record(duration.TotalSeconds, new(LockTags.Operation, operation), new(LockTags.Result, succeeded ? "answered" : "failed"));
 
     public void WatchOpened() => _watches.Add(1);
 
     public void WatchEnded() => _watches.Add(-1);
 
-    public void Watched(int changes) => _changes.Add(changes);
+    public void RecordChanges(int changes) => _changes.Add(changes);
 
-    public void HistoryMissed() => _compacted.Add(1);
+    public void RecordHistoryMiss() => _compacted.Add(1);
 
     public void Dispose() => _ownMeter?.Dispose();
 }

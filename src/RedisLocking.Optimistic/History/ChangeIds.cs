@@ -6,11 +6,11 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>Converts positions to the IDs of <c>keep.lua</c>, and back.</summary>
 internal static class ChangeIds
 {
-    public static string Of(ChangePosition position) => position.IsEndOfRevision()
+    public static string Format(ChangePosition position) => position.IsEndOfRevision()
         ? string.Create(CultureInfo.InvariantCulture, $"{position.Revision}.")
         : string.Create(CultureInfo.InvariantCulture, $"{position.Revision}-{position.Number}");
 
-    public static ChangePosition Read(string id)
+    public static ChangePosition Parse(string id)
     {
         var separator = id.AsSpan().IndexOfAny('-', '.');
         var revision = long.Parse(id.AsSpan(0, separator), CultureInfo.InvariantCulture);
@@ -20,5 +20,5 @@ internal static class ChangeIds
     }
 
     /// <summary>Parses an ID, or returns null for an empty string.</summary>
-    public static ChangePosition? ReadOptional(string id) => id.Length == 0 ? null : Read(id);
+    public static ChangePosition? ParseOptional(string id) => id.Length == 0 ? null : Parse(id);
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>Represents the arguments of <c>changes.lua</c>.</summary>
 /// <param name="Readers">The range and cursor of each reader. The page starts at the earliest cursor.</param>
 /// <param name="Limit">The maximum number of changes that Redis examines, including changes outside the ranges.</param>
-internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Place)> Readers, int Limit)
+internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cursor)> Readers, int Limit)
 {
     /// <summary>Gets the last revision to read.</summary>
     public long Last { get; init; } = StoreLimits.MaxNumber;
@@ -22,10 +22,10 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Plac
 
     public HistoryCall ToCall(StoreKeys keys)
     {
-        var after = Readers.Select(reader => reader.Place.After).Min(ChangePositions.Order);
+        var after = Readers.Select(reader => reader.Cursor.After).Min(ChangePositions.Order);
         var part = new PartWriter();
         part.Add(1);
-        part.Add(ChangeIds.Of(after));
+        part.Add(ChangeIds.Format(after));
         part.Add(Last);
         part.Add(Limit);
         part.Add(StoreLimits.MaxValueBytes);
@@ -33,10 +33,10 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Plac
         part.Add(keys.Partition ?? "");
         part.Add(IsForWatches ? 1 : 0);
         part.Add(WantsNewest ? 1 : 0);
-        var witnesses = Readers.Select(reader => reader.Place.Witness).Concat(OtherWitnesses).OfType<ChangePosition>().ToHashSet();
+        var witnesses = Readers.Select(reader => reader.Cursor.Witness).Concat(OtherWitnesses).OfType<ChangePosition>().ToHashSet();
         part.Add(witnesses.Count);
         foreach (var witness in witnesses)
-            part.Add(ChangeIds.Of(witness));
+            part.Add(ChangeIds.Format(witness));
 
         var ranges = new PartWriter();
         AddRanges(ranges, after, range => range.IsSingle ? range.KeyPrefix : null);
@@ -49,13 +49,13 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Plac
 
     // Each range is sent with the number of revisions by which its readers are ahead, so that Redis omits the changes that they already
     // have.
-    private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> textOf)
+    private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> getText)
     {
         var leads = new Dictionary<string, long>(StringComparer.Ordinal);
-        foreach (var (range, place) in Readers)
+        foreach (var (range, cursor) in Readers)
         {
-            if (textOf(range) is { } text)
-                leads[text] = Math.Min(place.After.Revision - after.Revision, leads.GetValueOrDefault(text, long.MaxValue));
+            if (getText(range) is { } text)
+                leads[text] = Math.Min(cursor.After.Revision - after.Revision, leads.GetValueOrDefault(text, long.MaxValue));
         }
 
         part.Add(leads.Count);

@@ -12,36 +12,36 @@ internal sealed class ChangeScan
     private readonly long _oldestRevision;
 
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
-    public ChangeScan(PartAnswer answer, bool hasNewest)
+    public ChangeScan(PartReply reply, bool hasNewest)
     {
-        var remarks = answer.NextNumber() - 1;
-        if (remarks < 0)
-            throw HistoryRules.NoHistory();
-        if (remarks > 0)
+        var noticeCount = reply.NextNumber() - 1;
+        if (noticeCount < 0)
+            throw HistoryRules.CreateNotEnabledException();
+        if (noticeCount > 0)
         {
-            _dropped = ChangeIds.Read(answer.NextText());
-            _oldestRevision = answer.NextNumber();
+            _dropped = ChangeIds.Parse(reply.NextText());
+            _oldestRevision = reply.NextNumber();
         }
 
-        for (; remarks > 0; remarks--)
+        for (; noticeCount > 0; noticeCount--)
         {
-            if (answer.NextNumber() == 0)
-                _missing.Add(ChangeIds.Read(answer.NextText()));
+            if (reply.NextNumber() == 0)
+                _missing.Add(ChangeIds.Parse(reply.NextText()));
             else
-                _gaps.Add((answer.NextText(), ChangeIds.Read(answer.NextText())));
+                _gaps.Add((reply.NextText(), ChangeIds.Parse(reply.NextText())));
         }
 
-        Newest = hasNewest ? ChangeIds.ReadOptional(answer.NextText()) : null;
-        HasMore = answer.NextNumber() == 1;
-        NextEnd = answer.NextNumber() is var milliseconds and > 0 ? TimeSpan.FromMilliseconds(milliseconds) : null;
-        LastSeen = ChangeIds.ReadOptional(answer.NextText());
-        Reached = answer.NextNumber() == 1 && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
-        var changes = new StoredChange[answer.NextNumber()];
+        Newest = hasNewest ? ChangeIds.ParseOptional(reply.NextText()) : null;
+        HasMore = reply.NextNumber() == 1;
+        NextExpiration = reply.NextNumber() is var milliseconds and > 0 ? TimeSpan.FromMilliseconds(milliseconds) : null;
+        LastSeen = ChangeIds.ParseOptional(reply.NextText());
+        Reached = reply.NextNumber() == 1 && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
+        var changes = new StoredChange[reply.NextNumber()];
         for (var index = 0; index < changes.Length; index++)
         {
-            var position = ChangeIds.Read(answer.NextText());
-            var key = answer.NextText();
-            changes[index] = new StoredChange(key, position, answer.NextEntry(key));
+            var position = ChangeIds.Parse(reply.NextText());
+            var key = reply.NextText();
+            changes[index] = new StoredChange(key, position, reply.NextEntry(key));
         }
 
         Changes = changes;
@@ -62,37 +62,37 @@ internal sealed class ChangeScan
     public ChangePosition? Newest { get; }
 
     /// <summary>Gets the time until the next entry with a TTL expires, or null if there is none.</summary>
-    public TimeSpan? NextEnd { get; }
+    public TimeSpan? NextExpiration { get; }
 
     /// <summary>Determines whether Redis might have lost changes before the cursor, for example in a failover.</summary>
-    public bool Doubts(ReadPlace place)
+    public bool MightHaveLostChanges(ReadCursor cursor)
     {
-        if (place.Witness is not { } witness || !_missing.Contains(witness))
+        if (cursor.Witness is not { } witness || !_missing.Contains(witness))
             return false;
         if (witness.IsAfter(_dropped))
             return true;
 
         // The retention limits might have removed the witness. Accept that explanation unless they have also passed the cursor, and the
         // reader has received a change or can rewind.
-        return _dropped.IsAfter(place.After) && (place.After.IsChange() || place.Earlier is not null);
+        return _dropped.IsAfter(cursor.After) && (cursor.After.IsChange() || cursor.Earlier is not null);
     }
 
     /// <summary>Returns the exception for a reader that relies on the witness if Redis has definitely lost it; otherwise, null.</summary>
-    public HistoryCompactedException? Loss(ChangePosition? witness) => witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped)
+    public HistoryCompactedException? FindLossError(ChangePosition? witness) => witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped)
         ? new HistoryCompactedException(_oldestRevision, "Redis has lost changes that were read before, for example in a failover. List the entries again.")
         : null;
 
     /// <summary>Returns the exception for a reader at the cursor, or null if the page contains every change that the reader needs.</summary>
-    public HistoryCompactedException? Refusal(KeyRange range, ReadPlace place)
+    public HistoryCompactedException? FindError(KeyRange range, ReadCursor cursor)
     {
-        if (Loss(place.Witness) is { } loss)
+        if (FindLossError(cursor.Witness) is { } loss)
             return loss;
         foreach (var (key, end) in _gaps)
         {
-            if (end.IsAfter(place.After) && (key.Length == 0 || range.Contains(key)))
+            if (end.IsAfter(cursor.After) && (key.Length == 0 || range.Contains(key)))
                 return new HistoryCompactedException(_oldestRevision);
         }
 
-        return Doubts(place) ? new HistoryCompactedException(_oldestRevision) : null;
+        return MightHaveLostChanges(cursor) ? new HistoryCompactedException(_oldestRevision) : null;
     }
 }

@@ -41,19 +41,19 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public async ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(limits);
-        var part = PartOf("on", limits.MaxVersions ?? 0, HistoryRules.Microseconds(limits.MaxAge) ?? 0, HistoryRules.Microseconds(limits.MaxAgeOfDeleted) ?? 0);
+        var part = CreatePart("on", limits.MaxVersions ?? 0, HistoryRules.ToMicroseconds(limits.MaxAge) ?? 0, HistoryRules.ToMicroseconds(limits.MaxAgeOfDeleted) ?? 0);
         part.Add(_keys.Partition ?? "");
         await ManageAllAsync(part, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisableAsync(CancellationToken cancellationToken = default) =>
-        await ManageAllAsync(PartOf("off"), cancellationToken).ConfigureAwait(false);
+        await ManageAllAsync(CreatePart("off"), cancellationToken).ConfigureAwait(false);
 
     public async ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
-        HistoryRules.ThrowIfNoRevision(revision, nameof(revision));
-        if (await ManageAllAsync(PartOf("compact", revision), cancellationToken).ConfigureAwait(false) == NoHistory)
-            throw HistoryRules.NoHistory();
+        HistoryRules.ValidateRevision(revision, nameof(revision));
+        if (await ManageAllAsync(CreatePart("compact", revision), cancellationToken).ConfigureAwait(false) == NoHistory)
+            throw HistoryRules.CreateNotEnabledException();
     }
 
     public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
@@ -69,10 +69,10 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public async ValueTask<ChangePage> ReadRangeChangesAsync(
         KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
-        HistoryRules.ThrowIfNoPage(range, after, last, limit);
-        var place = ReadPlace.At(after);
-        var scan = await ScanAsync(new ChangeQuery([(range, place)], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
-        return scan.Refusal(range, place) is { } refusal ? throw Counted(refusal) : ChangePages.OfRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
+        HistoryRules.ValidatePageRequest(range, after, last, limit);
+        var cursor = ReadCursor.At(after);
+        var scan = await ScanAsync(new ChangeQuery([(range, cursor)], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
+        return scan.FindError(range, cursor) is { } error ? throw RecordMiss(error) : ChangePages.CreateForRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
     }
 
     public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
@@ -83,18 +83,18 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     {
         ArgumentNullException.ThrowIfNull(range);
         var first = after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false));
-        HistoryRules.ThrowIfNoPosition(first, nameof(after));
+        HistoryRules.ValidatePosition(first, nameof(after));
         var watch = _reader.Add(range, first);
         try
         {
             _metrics.WatchOpened();
             while (await TakeAsync(watch, cancellationToken).ConfigureAwait(false) is { } page)
             {
-                _metrics.Watched(page.Changes.Count);
+                _metrics.RecordChanges(page.Changes.Count);
                 yield return page;
             }
 
-            ExceptionDispatchInfo.Throw(watch.Failure is HistoryCompactedException missed ? Counted(missed) : watch.Failure!);
+            ExceptionDispatchInfo.Throw(watch.Failure is HistoryCompactedException exception ? RecordMiss(exception) : watch.Failure!);
         }
         finally
         {
@@ -107,8 +107,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         new(await _calls.RunAsync(query.ToCall(_keys), cancellationToken).ConfigureAwait(false), query.WantsNewest);
 
     /// <summary>Removes expired entries by making a call that has no other effect.</summary>
-    /// <param name="place">A key in the hash slot of the entries.</param>
-    public Task RemoveEndedAsync(StoreKey place) => ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), CancellationToken.None, place);
+    /// <param name="slotKey">A key in the hash slot of the entries.</param>
+    public Task RemoveExpiredAsync(StoreKey slotKey) => ManageAsync(HistoryCall.ReadsRevision, CreatePart("last"), CancellationToken.None, slotKey);
 
     public void Dispose()
     {
@@ -117,11 +117,11 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
             _wheel.Value.Dispose();
     }
 
-    private static PartWriter PartOf(string what, params ReadOnlySpan<long> numbers)
+    private static PartWriter CreatePart(string command, params ReadOnlySpan<long> numbers)
     {
         var part = new PartWriter();
         part.Add(1);
-        part.Add(what);
+        part.Add(command);
         foreach (var number in numbers)
             part.Add(number);
         return part;
@@ -136,7 +136,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     private async ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(
         IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
-        HistoryRules.ThrowIfUnreadable(keys, revision);
+        HistoryRules.ValidateRead(keys, revision);
         var part = new PartWriter();
         part.Add(keys.Count);
         part.Add(revision);
@@ -144,13 +144,13 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         part.Add(keys.Count);
         foreach (var key in keys)
             part.Add(key);
-        var answer = await _calls.RunAsync(
+        var reply = await _calls.RunAsync(
             new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part), cancellationToken).ConfigureAwait(false);
-        return answer.NextNumber() switch
+        return reply.NextNumber() switch
         {
-            NoHistory => throw HistoryRules.NoHistory(),
-            Compacted => throw Counted(new HistoryCompactedException(answer.NextNumber())),
-            _ => [.. keys.Select(key => answer.NextEntry(key))],
+            NoHistory => throw HistoryRules.CreateNotEnabledException(),
+            Compacted => throw RecordMiss(new HistoryCompactedException(reply.NextNumber())),
+            _ => [.. keys.Select(key => reply.NextEntry(key))],
         };
     }
 
@@ -166,20 +166,20 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 
     private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken)
     {
-        var revision = await ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), cancellationToken).ConfigureAwait(false);
-        return revision > 0 ? revision : throw HistoryRules.NoHistory();
+        var revision = await ManageAsync(HistoryCall.ReadsRevision, CreatePart("last"), cancellationToken).ConfigureAwait(false);
+        return revision > 0 ? revision : throw HistoryRules.CreateNotEnabledException();
     }
 
-    private async Task<long> ManageAsync(CallKind kind, PartWriter part, CancellationToken cancellationToken, StoreKey? place = null)
+    private async Task<long> ManageAsync(CallKind kind, PartWriter part, CancellationToken cancellationToken, StoreKey? slotKey = null)
     {
-        var call = new HistoryCall(kind, [place ?? _keys.Range(KeyRange.All)], part);
+        var call = new HistoryCall(kind, [slotKey ?? _keys.Range(KeyRange.All)], part);
         var reply = await _calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
         return reply.NextNumber();
     }
 
-    private HistoryCompactedException Counted(HistoryCompactedException missed)
+    private HistoryCompactedException RecordMiss(HistoryCompactedException exception)
     {
-        _metrics.HistoryMissed();
-        return missed;
+        _metrics.RecordHistoryMiss();
+        return exception;
     }
 }

@@ -9,22 +9,22 @@ namespace RedisLocking.Optimistic.History;
 internal sealed class Watch(KeyRange range, ChangePosition after)
 {
     /// <summary>The maximum number of pages that are queued for a consumer.</summary>
-    public const int MostPages = 256;
+    public const int MaxPages = 256;
 
     /// <summary>
     /// The number of additional bytes that the reader can read before a queued page is dropped. Watches share their changes, so this limits
     /// the total memory of all watches.
     /// </summary>
-    public const long MostBytes = 4 * StoreLimits.MaxValueBytes;
+    public const long MaxBytes = 4 * StoreLimits.MaxValueBytes;
 
-    private readonly Queue<(ChangePage Page, ReadPlace Before, long BytesRead)> _pages = new();
+    private readonly Queue<(ChangePage Page, ReadCursor Before, long BytesRead)> _pages = new();
     private TaskCompletionSource<ChangePage?>? _consumer;
     private ChangePosition _reported = after;
 
     public KeyRange Range => range;
 
     /// <summary>Gets the cursor after the queued pages.</summary>
-    public ReadPlace Place { get; private set; } = ReadPlace.At(after);
+    public ReadCursor Cursor { get; private set; } = ReadCursor.At(after);
 
     /// <summary>
     /// Gets the newest change at the time of the first read, until the watch has passed it. The caller might have seen that change in the
@@ -35,7 +35,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     public WatchStage Stage { get; set; } = WatchStage.Behind;
 
     /// <summary>Gets a value indicating whether Redis has replied to a read for this watch.</summary>
-    public bool HasBegun { get; private set; }
+    public bool HasStarted { get; private set; }
 
     /// <summary>Gets a value indicating whether the consumer waits for a page.</summary>
     public bool IsWaiting => _consumer is not null;
@@ -59,34 +59,34 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// <param name="bytesRead">The total size of all reads so far.</param>
     public void Advance(ChangeScan scan, long bytesRead)
     {
-        if (_pages.Count == 0 && WitnessAhead?.IsAfter(Place.After) == false)
+        if (_pages.Count == 0 && WitnessAhead?.IsAfter(Cursor.After) == false)
             WitnessAhead = null;
-        if (scan.Doubts(Place) && TryGoBack())
+        if (scan.MightHaveLostChanges(Cursor) && TryRewind())
             return;
-        if ((scan.Loss(WitnessAhead) ?? scan.Refusal(range, Place)) is { } refusal)
+        if ((scan.FindLossError(WitnessAhead) ?? scan.FindError(range, Cursor)) is { } error)
         {
-            Fail(refusal);
+            Fail(error);
             return;
         }
 
         // The caller might have listed the entries before it started the watch. If Redis loses its current data, that listing could be
         // wrong.
-        if (!HasBegun && Place.Witness is null)
+        if (!HasStarted && Cursor.Witness is null)
         {
-            Place = Place with { Witness = scan.Newest };
+            Cursor = Cursor with { Witness = scan.Newest };
             WitnessAhead = scan.Newest;
         }
 
-        HasBegun = true;
+        HasStarted = true;
         if (!scan.HasMore || scan.Reached is null)
             Stage = WatchStage.Current;
-        if (scan.Reached is not { } reached || !reached.IsAfter(Place.After))
+        if (scan.Reached is not { } reached || !reached.IsAfter(Cursor.After))
             return;
 
-        var before = Place;
+        var before = Cursor;
         var changes = Select(scan.Changes);
-        Place = (changes is [.., var last] ? ReadPlace.At(last.Position) : before).MoveTo(reached, scan.LastSeen);
-        if (ChangePages.OfWatch(changes, reached, scan.HasMore, ref _reported) is not { } page)
+        Cursor = (changes is [.., var last] ? ReadCursor.At(last.Position) : before).MoveTo(reached, scan.LastSeen);
+        if (ChangePages.CreateForWatch(changes, reached, scan.HasMore, ref _reported) is not { } page)
             return;
 
         var delivered = TryWake(page);
@@ -97,8 +97,8 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// <summary>Drops the queued pages if the consumer is too slow. They are read again when the consumer requests them.</summary>
     public void PauseIfSlow(long bytesRead)
     {
-        if (_pages.TryPeek(out var oldest) && (_pages.Count > MostPages || bytesRead - oldest.BytesRead > MostBytes))
-            GoBack(oldest.Before, WatchStage.Paused);
+        if (_pages.TryPeek(out var oldest) && (_pages.Count > MaxPages || bytesRead - oldest.BytesRead > MaxBytes))
+            Rewind(oldest.Before, WatchStage.Paused);
     }
 
     public void Fail(Exception failure)
@@ -107,34 +107,34 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         TryWake(null);
     }
 
-    private bool TryGoBack()
+    private bool TryRewind()
     {
-        if ((_pages.TryPeek(out var oldest) ? oldest.Before : Place.Earlier) is not { } earlier)
+        if ((_pages.TryPeek(out var oldest) ? oldest.Before : Cursor.Earlier) is not { } earlier)
             return false;
-        GoBack(earlier, WatchStage.Behind);
+        Rewind(earlier, WatchStage.Behind);
         return true;
     }
 
-    private void GoBack(ReadPlace earlier, WatchStage stage)
+    private void Rewind(ReadCursor earlier, WatchStage stage)
     {
         _pages.Clear();
-        Place = earlier;
+        Cursor = earlier;
         _reported = earlier.After;
         Stage = stage;
     }
 
     private IReadOnlyList<StoredChange> Select(IReadOnlyList<StoredChange> changes)
     {
-        List<StoredChange>? own = null;
+        List<StoredChange>? matching = null;
         for (var index = 0; index < changes.Count; index++)
         {
             var change = changes[index];
-            if (range.Contains(change.Key) && change.Position.IsAfter(Place.After))
-                (own ??= []).Add(change);
+            if (range.Contains(change.Key) && change.Position.IsAfter(Cursor.After))
+                (matching ??= []).Add(change);
         }
 
         // Watches of the same range share the list.
-        return own?.Count == changes.Count ? changes : own ?? (IReadOnlyList<StoredChange>)[];
+        return matching?.Count == changes.Count ? changes : matching ?? (IReadOnlyList<StoredChange>)[];
     }
 
     private bool TryWake(ChangePage? page)

@@ -18,7 +18,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     private readonly Lock _gate = new();
     private readonly HashSet<Watch> _watches = [];
-    private readonly WatchTurns _turns = new();
+    private readonly WatchScheduler _turns = new();
     private readonly TaskCompletionSource _closed = NewSignal();
     private TaskCompletionSource? _idle;
     private bool _isRunning;
@@ -44,7 +44,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         {
             var page = watch.TakeAsync();
             if (watch is { IsWaiting: true, Stage: not WatchStage.Current })
-                Rouse_NeedsGate();
+                Wake_NeedsGate();
             return page;
         }
     }
@@ -69,7 +69,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void Rouse_NeedsGate()
+    private void Wake_NeedsGate()
     {
         _idle?.TrySetResult();
         if (_isRunning)
@@ -101,7 +101,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
                 else if (await TryReadAsync(chosen).ConfigureAwait(false) is { } read)
                 {
                     signal ??= listen();
-                    if (read.NextEnd is { } end)
+                    if (read.NextExpiration is { } end)
                         signal.WakeIn(end);
                 }
                 else if (woken is not null)
@@ -144,23 +144,23 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
     // Only this loop advances a watch, so its cursor is unchanged when the reply arrives. Returns null if the read failed.
     private async Task<ChangeScan?> TryReadAsync(List<Watch> chosen)
     {
-        List<Watch> beginning;
+        List<Watch> starting;
         lock (_gate)
-            beginning = [.. _watches.Where(watch => !watch.HasBegun)];
+            starting = [.. _watches.Where(watch => !watch.HasStarted)];
         try
         {
-            var query = new ChangeQuery([.. chosen.Select(watch => (watch.Range, watch.Place))], PageSize)
+            var query = new ChangeQuery([.. chosen.Select(watch => (watch.Range, watch.Cursor))], PageSize)
             {
                 OtherWitnesses = [.. chosen.Select(watch => watch.WitnessAhead)],
                 IsForWatches = true,
-                WantsNewest = chosen.Exists(watch => !watch.HasBegun && watch.Place.Witness is null),
+                WantsNewest = chosen.Exists(watch => !watch.HasStarted && watch.Cursor.Witness is null),
             };
             var read = await scan(query).ConfigureAwait(false);
             Deliver(read, chosen);
             return read;
         }
-        catch (StoreUnavailableException refused)
-            when (refused.InnerException is StoreFailure { IsLasting: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
+        catch (StoreUnavailableException rejection)
+            when (rejection.InnerException is StoreFailure { IsPermanent: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
         {
             // A single entry might have caused the error. Split the read, so that only the watches of that entry fail.
             var first = await TryReadAsync(chosen[..(chosen.Count / 2)]).ConfigureAwait(false);
@@ -169,9 +169,9 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         catch (Exception failure)
         {
             // A watch that has already started waits until Redis is available again.
-            var isOutage = failure is StoreUnavailableException { InnerException: not StoreFailure { IsLasting: true } };
+            var isOutage = failure is StoreUnavailableException { InnerException: not StoreFailure { IsPermanent: true } };
             lock (_gate)
-                Fail_NeedsGate(isOutage ? beginning : chosen, failure);
+                Fail_NeedsGate(isOutage ? starting : chosen, failure);
             return null;
         }
     }

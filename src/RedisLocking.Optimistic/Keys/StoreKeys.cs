@@ -13,13 +13,13 @@ namespace RedisLocking.Optimistic.Keys;
 internal sealed class StoreKeys(string prefix, string? partition, ClusterDetection cluster)
 {
     public StoreKey Entry(string key) =>
-        (partition ?? EntryNames.GroupOf(key)) is { } tag ? new(key, $"{prefix}:{{{tag}}}:{key}", tag) : Whole(key, $"{prefix}:");
+        (partition ?? EntryNames.FindGroup(key)) is { } tag ? new(key, $"{prefix}:{{{tag}}}:{key}", tag) : UseKeyAsTag(key, $"{prefix}:");
 
     public StoreKey Group(string name) => partition is null
         ? new(name, $"{prefix}:group:{{{name}}}", name)
         : new(name, $"{prefix}:group:{{{partition}}}:{name}", partition);
 
-    public StoreKey Sequence(string name) => Whole(name, $"{prefix}:sequence:");
+    public StoreKey Sequence(string name) => UseKeyAsTag(name, $"{prefix}:sequence:");
 
     /// <summary>
     /// Returns a key that never exists, in the hash slot of a range. Without a partition, only a single key, a group, or a prefix with a
@@ -27,7 +27,7 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// </summary>
     public StoreKey Range(KeyRange range)
     {
-        var tag = partition ?? range.GroupName ?? (range.IsSingle ? Entry(range.KeyPrefix!).Tag : EntryNames.GroupOf(range.KeyPrefix!)) ?? "";
+        var tag = partition ?? range.GroupName ?? (range.IsSingle ? Entry(range.KeyPrefix!).Tag : EntryNames.FindGroup(range.KeyPrefix!)) ?? "";
         return new(range.GroupName ?? (range.IsSingle ? range.KeyPrefix! : range.KeyPrefix + "*"), $"{prefix}:list:{{{tag}}}", tag);
     }
 
@@ -35,10 +35,10 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     public StoreKey BuildProgress(StoreKey range, string scan) => range with { Text = $"{prefix}:build:{{{range.Tag}}}:{scan}" };
 
     /// <summary>Wraps a key that matched <see cref="Pattern"/>. The key might belong to another client, in which case it might have no tag.</summary>
-    public static StoreKey Found(string key) => new(key, key, HashSlot.TagIn(key));
+    public static StoreKey FromScannedKey(string key) => new(key, key, HashSlot.ExtractTag(key));
 
     /// <summary>Gets the SCAN pattern that matches the keys of all entries.</summary>
-    public string Pattern => Escaped(partition is null ? $"{prefix}:{{" : $"{prefix}:{{{partition}}}:") + "*";
+    public string Pattern => EscapeGlob(partition is null ? $"{prefix}:{{" : $"{prefix}:{{{partition}}}:") + "*";
 
     /// <summary>Gets the prefix of every key.</summary>
     public string Prefix => prefix;
@@ -47,17 +47,17 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     public string? Partition => partition;
 
     /// <summary>Returns the key of a lock or a session, as the engine created it.</summary>
-    public static StoreKey Lock(LockName name, string key) => new(name.Value, key, HashSlot.TagIn(key));
+    public static StoreKey Lock(LockName name, string key) => new(name.Value, key, HashSlot.ExtractTag(key));
 
     /// <summary>
     /// Returns the key of the revision. There is one for each server. In a Cluster there is one for each hash slot, so that it is in the
     /// same slot as its entries.
     /// </summary>
-    /// <param name="beside">Any key in the hash slot, or null if the server has no hash slots.</param>
+    /// <param name="slotKey">Any key in the hash slot, or null if the server has no hash slots.</param>
     /// <exception cref="ArgumentException">
     /// The server would need a revision key for each tag, which would remain after its entries are deleted.
     /// </exception>
-    public string Revision(StoreKey? beside) => beside switch
+    public string Revision(StoreKey? slotKey) => slotKey switch
     {
         null => $"{prefix}:revision",
         _ when cluster.NeedsEqualTags && partition is null => throw new ArgumentException(
@@ -67,21 +67,21 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     };
 
     /// <summary>Returns the channel on which the scripts notify watchers of changes (see <c>History/keep.lua</c>).</summary>
-    public string ChangedChannel(StoreKey? beside) => Revision(beside) + ":changed";
+    public string ChangedChannel(StoreKey? slotKey) => Revision(slotKey) + ":changed";
 
     /// <summary>Returns the key of the last call in a client's lane (see <c>Calls/record.lua</c>).</summary>
-    public string Lane(string clientAndLane, StoreKey? beside) =>
-        beside is { } key ? $"{prefix}:call:{{{SharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
+    public string Lane(string clientAndLane, StoreKey? slotKey) =>
+        slotKey is { } key ? $"{prefix}:call:{{{SharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
 
-    private string SharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.TagOf(key.Slot);
+    private string SharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.GetTag(key.Slot);
 
-    private static string Escaped(string text) =>
+    private static string EscapeGlob(string text) =>
         string.Concat(text.Select(character => character is '*' or '?' or '[' or ']' or '^' or '\\' ? $"\\{character}" : character.ToString()));
 
-    private static StoreKey Whole(string key, string before)
+    private static StoreKey UseKeyAsTag(string key, string keyPrefix)
     {
         var tag = key.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal).Replace("}", "%7D", StringComparison.Ordinal);
-        return new(key, $"{before}{{{tag}}}", tag);
+        return new(key, $"{keyPrefix}{{{tag}}}", tag);
     }
 }
 
@@ -91,5 +91,5 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
 /// <param name="Tag">The hash tag.</param>
 internal readonly record struct StoreKey(string Name, string Text, string Tag)
 {
-    public int Slot => HashSlot.Of(Encoding.UTF8.GetBytes(Tag));
+    public int Slot => HashSlot.FromTag(Encoding.UTF8.GetBytes(Tag));
 }

@@ -10,12 +10,12 @@ namespace RedisLocking.Optimistic.Lifetimes;
 /// <param name="removeAsync">A delegate that makes a call to the store in the hash slot of a key.</param>
 internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
 {
-    private int _reasons;
+    private int _pendingCount;
 
-    public void Follow(IEnumerable<RedisLease> leases)
+    public void Track(IEnumerable<RedisLease> leases)
     {
         foreach (var lease in leases)
-            lease.Hold.Host.Ends.Follow(lease, OnEnded);
+            lease.Entry.Host.EndCallbacks.Register(lease, OnEnded);
     }
 
     private void OnEnded(RedisLease lease, bool lost) => _ = RemoveAsync(lease, lost);
@@ -34,20 +34,20 @@ internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
                 await lease.RevokeAsync().ConfigureAwait(false);
 
             // Leases that become invalid concurrently share one call.
-            if (Interlocked.Increment(ref _reasons) > 1)
+            if (Interlocked.Increment(ref _pendingCount) > 1)
                 return;
             int seen;
             do
             {
-                seen = Volatile.Read(ref _reasons);
+                seen = Volatile.Read(ref _pendingCount);
                 await removeAsync(StoreKeys.Lock(lease.Name, lease.LockKey)).ConfigureAwait(false);
             }
-            while (Interlocked.Add(ref _reasons, -seen) > 0);
+            while (Interlocked.Add(ref _pendingCount, -seen) > 0);
         }
         catch (Exception error) when (error is LockUnavailableException or StoreUnavailableException or ObjectDisposedException)
         {
             // The next call to the store removes the entries.
-            Volatile.Write(ref _reasons, 0);
+            Volatile.Write(ref _pendingCount, 0);
         }
     }
 }

@@ -10,12 +10,12 @@ internal static class SessionLifetimes
     /// rejected.
     /// </summary>
     /// <exception cref="StoreUnavailableException">Redis did not respond.</exception>
-    public static async Task TakeAsync(IEnumerable<(SlotLeases Leases, int Slot)> missing, string key, CancellationToken cancellationToken)
+    public static async Task AcquireSlotLeasesAsync(IEnumerable<(SlotLeases Leases, int Slot)> missing, string key, CancellationToken cancellationToken)
     {
         try
         {
             foreach (var (leases, slot) in missing)
-                await leases.TakeAsync(slot).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await leases.AcquireAsync(slot).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException failure)
         {

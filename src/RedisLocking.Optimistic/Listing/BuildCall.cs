@@ -17,7 +17,7 @@ internal sealed class BuildCall(IReadOnlyList<StoreKey> keys, int step, long bui
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 
-    public override Growth Growth => new(keys.Sum(key => Growth.OfKey(key.Name)), IsIndex: true);
+    public override Growth Growth => new(keys.Sum(key => Growth.EstimateForKey(key.Name)), IsIndex: true);
 
     public override byte[] Arguments
     {
@@ -37,11 +37,11 @@ internal sealed class BuildCall(IReadOnlyList<StoreKey> keys, int step, long bui
 internal enum BuildOutcome
 {
     /// <summary>The build or some of its steps were lost, so it must be restarted.</summary>
-    BeginAgain,
+    Restart,
 
     /// <summary>The index is complete.</summary>
     Complete,
 
     /// <summary>The scan must continue. The next number in the reply is the build ID.</summary>
-    GoOn,
+    Continue,
 }

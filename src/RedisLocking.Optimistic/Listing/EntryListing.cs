@@ -20,37 +20,37 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
     /// <exception cref="StoreUnavailableException">Redis did not respond, or the index was removed repeatedly.</exception>
     public async ValueTask<RangeReply> ReadAsync(RangeRequest request, CancellationToken cancellationToken)
     {
-        var place = keys.Range(request.Range);
+        var rangeKey = keys.Range(request.Range);
         for (var builds = 0; builds < MaxBuilds;)
         {
-            var answer = await calls.RunAsync(new ListCall(request, keys, place), cancellationToken).ConfigureAwait(false);
-            switch (ListCall.ReadOutcome(answer))
+            var reply = await calls.RunAsync(new ListCall(request, keys, rangeKey), cancellationToken).ConfigureAwait(false);
+            switch (ListCall.ReadOutcome(reply))
             {
                 case ListOutcome.Page:
-                    return ListCall.ReadPage(answer);
+                    return ListCall.ReadPage(reply);
                 case ListOutcome.NoIndex:
                     builds++;
-                    var slot = cluster.IsKnownToBeCluster ? place.Slot : AllSlots;
-                    var build = _builds.GetOrAdd(slot, _ => new Lazy<Task>(() => BuildAsync(place, slot)));
+                    var slot = cluster.IsKnownToBeCluster ? rangeKey.Slot : AllSlots;
+                    var build = _builds.GetOrAdd(slot, _ => new Lazy<Task>(() => BuildAsync(rangeKey, slot)));
                     await build.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
                     break;
             }
         }
 
-        throw Interrupted(place);
+        throw CreateInterruptedException(rangeKey);
     }
 
-    private async Task BuildAsync(StoreKey place, int slot)
+    private async Task BuildAsync(StoreKey rangeKey, int slot)
     {
         try
         {
             for (var builds = 0; builds < MaxBuilds; builds++)
             {
-                if (await new IndexBuild(calls, scan, keys, place, slot == AllSlots ? null : slot).TryAsync().ConfigureAwait(false))
+                if (await new IndexBuild(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot).TryAsync().ConfigureAwait(false))
                     return;
             }
 
-            throw Interrupted(place);
+            throw CreateInterruptedException(rangeKey);
         }
         finally
         {
@@ -58,8 +58,8 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
         }
     }
 
-    private static StoreUnavailableException Interrupted(StoreKey place) => new(
-        place.Name,
+    private static StoreUnavailableException CreateInterruptedException(StoreKey rangeKey) => new(
+        rangeKey.Name,
         "building the key index was repeatedly interrupted by processes that run the first release, which does not maintain the index. "
         + "Update them to list entries",
         mayHaveHappened: false);

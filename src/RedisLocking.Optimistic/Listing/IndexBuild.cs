@@ -9,14 +9,14 @@ namespace RedisLocking.Optimistic.Listing;
 /// <param name="calls">The object that sends the calls.</param>
 /// <param name="scan">The object that scans the keys.</param>
 /// <param name="keys">The key names.</param>
-/// <param name="place">The key of the range that is to be listed.</param>
+/// <param name="rangeKey">The key of the range that is to be listed.</param>
 /// <param name="slot">The hash slot of the index, or null if the server has no slots.</param>
-internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys, StoreKey place, int? slot)
+internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys, StoreKey rangeKey, int? slot)
 {
     // Redis serves no other client while a script runs. Processing this many keys takes about a millisecond.
     private const int KeysPerStep = 250;
 
-    private readonly StoreKey _progress = keys.BuildProgress(place, Guid.NewGuid().ToString("N"));
+    private readonly StoreKey _progress = keys.BuildProgress(rangeKey, Guid.NewGuid().ToString("N"));
     private int _steps;
     private long _build;
 
@@ -25,10 +25,10 @@ internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys,
     public async Task<bool> TryAsync()
     {
         var outcome = await StepAsync([], isLast: false).ConfigureAwait(false);
-        var first = slot is { } one ? new ScanCursor(SlotSet.Of(one)) : ScanCursor.First;
+        var first = slot is { } slotNumber ? new ScanCursor(SlotSet.Create(slotNumber)) : ScanCursor.First;
         var cursor = first;
         var isSecondScan = false;
-        while (outcome == BuildOutcome.GoOn)
+        while (outcome == BuildOutcome.Continue)
         {
             var (found, next, mayHideShards) = await PageAsync(cursor).ConfigureAwait(false);
 
@@ -40,10 +40,10 @@ internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys,
                 isSecondScan = true;
             }
 
-            var keysInSlot = found.Select(StoreKeys.Found).Where(key => slot is null || key.Slot == slot);
-            var left = new Queue<StoreKey[]>(keysInSlot.Chunk(KeysPerStep).DefaultIfEmpty([]));
-            while (outcome == BuildOutcome.GoOn && left.TryDequeue(out var some))
-                outcome = await StepAsync(some, isLast: next is null && left.Count == 0).ConfigureAwait(false);
+            var keysInSlot = found.Select(StoreKeys.FromScannedKey).Where(key => slot is null || key.Slot == slot);
+            var batches = new Queue<StoreKey[]>(keysInSlot.Chunk(KeysPerStep).DefaultIfEmpty([]));
+            while (outcome == BuildOutcome.Continue && batches.TryDequeue(out var batch))
+                outcome = await StepAsync(batch, isLast: next is null && batches.Count == 0).ConfigureAwait(false);
             cursor = next ?? cursor;
         }
 
@@ -54,20 +54,20 @@ internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys,
     {
         try
         {
-            return await scan.PageAsync(keys.Pattern, cursor, ILockAdministration.MaxPageSize).ConfigureAwait(false);
+            return await scan.GetPageAsync(keys.Pattern, cursor, ILockAdministration.MaxPageSize).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
-            throw new StoreUnavailableException(place.Name, failure.Message, mayHaveHappened: false, failure);
+            throw new StoreUnavailableException(rangeKey.Name, failure.Message, mayHaveHappened: false, failure);
         }
     }
 
     private async Task<BuildOutcome> StepAsync(StoreKey[] found, bool isLast)
     {
-        var answer = await calls.RunAsync(new BuildCall([place, _progress, .. found], ++_steps, _build, isLast), CancellationToken.None).ConfigureAwait(false);
-        var outcome = (BuildOutcome)answer.NextNumber();
-        if (outcome == BuildOutcome.GoOn)
-            _build = answer.NextNumber();
+        var reply = await calls.RunAsync(new BuildCall([rangeKey, _progress, .. found], ++_steps, _build, isLast), CancellationToken.None).ConfigureAwait(false);
+        var outcome = (BuildOutcome)reply.NextNumber();
+        if (outcome == BuildOutcome.Continue)
+            _build = reply.NextNumber();
         return outcome;
     }
 }

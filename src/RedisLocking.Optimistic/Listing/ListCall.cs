@@ -7,7 +7,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Optimistic.Listing;
 
 /// <summary>Represents a call of <c>list.lua</c>.</summary>
-internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey place) : StoreCall(Lists, place.Name)
+internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey rangeKey) : StoreCall(Lists, rangeKey.Name)
 {
     // A single value can also be this large, so a page has at most twice this many bytes.
     private const int MaxPageBytes = StoreLimits.MaxValueBytes;
@@ -18,28 +18,28 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey pl
     private static readonly CallKind Lists = new(
         RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
-    public override IReadOnlyList<StoreKey> Keys { get; } = [place];
+    public override IReadOnlyList<StoreKey> Keys { get; } = [rangeKey];
 
     public override byte[] Arguments { get; } = Write(request, keys);
 
     /// <summary>Reads the outcome, which comes before the page.</summary>
-    public static ListOutcome ReadOutcome(PartAnswer answer) => (ListOutcome)answer.NextNumber();
+    public static ListOutcome ReadOutcome(PartReply reply) => (ListOutcome)reply.NextNumber();
 
     /// <summary>Reads the page.</summary>
-    public static RangeReply ReadPage(PartAnswer answer)
+    public static RangeReply ReadPage(PartReply reply)
     {
-        var count = answer.NextNumber();
-        var hasMore = answer.NextNumber() == 1;
-        var entries = new StoredEntry[answer.NextNumber()];
+        var count = reply.NextNumber();
+        var hasMore = reply.NextNumber() == 1;
+        var entries = new StoredEntry[reply.NextNumber()];
         for (var index = 0; index < entries.Length; index++)
         {
-            var key = answer.NextText();
-            var version = answer.NextNumber();
-            var value = answer.NextBytes();
-            entries[index] = new StoredEntry(key, value, version, answer.NextNumber(), answer.NextNumber());
+            var key = reply.NextText();
+            var version = reply.NextNumber();
+            var value = reply.NextBytes();
+            entries[index] = new StoredEntry(key, value, version, reply.NextNumber(), reply.NextNumber());
         }
 
-        return new RangeReply(entries, count, hasMore, answer.NextNumber());
+        return new RangeReply(entries, count, hasMore, reply.NextNumber());
     }
 
     private static byte[] Write(RangeRequest request, StoreKeys keys)
@@ -70,5 +70,5 @@ internal enum ListOutcome
     Page,
 
     /// <summary>The script first removed expired entries or keys without an entry, so the call must be retried.</summary>
-    Repeat,
+    Retry,
 }

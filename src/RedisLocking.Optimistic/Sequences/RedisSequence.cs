@@ -6,22 +6,22 @@ namespace RedisLocking.Optimistic.Sequences;
 
 /// <summary>Represents a sequence of a <see cref="RedisVersionedStore"/>.</summary>
 /// <param name="key">The key of the sequence.</param>
-/// <param name="named">The range that the application specified, or null.</param>
+/// <param name="requestedRange">The range that the application specified, or null.</param>
 /// <param name="calls">The object that sends the calls.</param>
-internal sealed class RedisSequence(StoreKey key, SequenceOptions? named, StoreCalls calls) : ISequence
+internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRange, StoreCalls calls) : ISequence
 {
-    private const int Refused = 0;
-    private const int OtherRange = 2;
+    private const int Rejected = 0;
+    private const int RangeMismatch = 2;
 
     public string Name => key.Name;
 
-    public SequenceOptions Options => named ?? SequenceOptions.Unbounded;
+    public SequenceOptions Options => requestedRange ?? SequenceOptions.Unbounded;
 
     public async ValueTask<SequenceRange> NextAsync(int count = 1, CancellationToken cancellationToken = default)
     {
         SequenceSteps.ThrowIfMoreThanRange(Options, Name, count);
         var (done, number, range) = await CallAsync(SequenceCall.Writes, "next", count, cancellationToken).ConfigureAwait(false);
-        return done ? new SequenceRange(number, count, range) : throw SequenceSteps.TooFew(range, Name, number, count);
+        return done ? new SequenceRange(number, count, range) : throw SequenceSteps.CreateExhaustedException(range, Name, number, count);
     }
 
     public async ValueTask<long> PeekAsync(CancellationToken cancellationToken = default) =>
@@ -29,8 +29,8 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? named, StoreC
 
     public async ValueTask SetAsync(long number, CancellationToken cancellationToken = default)
     {
-        if (named is not null)
-            SequenceSteps.ThrowIfOutside(named, Name, number);
+        if (requestedRange is not null)
+            SequenceSteps.ThrowIfOutside(requestedRange, Name, number);
         var (done, _, range) = await CallAsync(SequenceCall.Writes, "set", number, cancellationToken).ConfigureAwait(false);
         if (!done)
             SequenceSteps.ThrowIfOutside(range, Name, number);
@@ -39,12 +39,12 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? named, StoreC
     public async ValueTask<long> AddAsync(long amount, CancellationToken cancellationToken = default)
     {
         var (done, number, range) = await CallAsync(SequenceCall.Writes, "add", amount, cancellationToken).ConfigureAwait(false);
-        return done ? number : throw SequenceSteps.Outside(range, Name, number, amount);
+        return done ? number : throw SequenceSteps.CreateOutOfRangeException(range, Name, number, amount);
     }
 
     public async ValueTask<bool> TryReturnAsync(SequenceRange numbers, CancellationToken cancellationToken = default)
     {
-        SequenceSteps.ThrowIfNone(numbers);
+        SequenceSteps.ThrowIfEmpty(numbers);
         return (await CallAsync(SequenceCall.Writes, "return", numbers.Count, cancellationToken, numbers.First).ConfigureAwait(false)).Done;
     }
 
@@ -55,15 +55,15 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? named, StoreC
     }
 
     private Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(
-        CallKind kind, string what, long amount, CancellationToken cancellationToken, long first = 0) =>
-        CallAsync(new SequenceCall(kind, key, what, amount, first, named), cancellationToken);
+        CallKind kind, string command, long amount, CancellationToken cancellationToken, long first = 0) =>
+        CallAsync(new SequenceCall(kind, key, command, amount, first, requestedRange), cancellationToken);
 
     private async Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(SequenceCall call, CancellationToken cancellationToken)
     {
-        var answer = await calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
-        var outcome = answer.NextNumber();
-        var number = answer.NextNumber();
-        var range = SequenceCall.ReadRange(answer);
-        return outcome == OtherRange ? throw new SequenceRangeException(Name, range) : (outcome != Refused, number, range);
+        var reply = await calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
+        var outcome = reply.NextNumber();
+        var number = reply.NextNumber();
+        var range = SequenceCall.ReadRange(reply);
+        return outcome == RangeMismatch ? throw new SequenceRangeException(Name, range) : (outcome != Rejected, number, range);
     }
 }

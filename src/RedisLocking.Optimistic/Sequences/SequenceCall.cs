@@ -7,9 +7,9 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Optimistic.Sequences;
 
 /// <summary>Represents a call of <c>sequence.lua</c>.</summary>
-internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, long amount, long first, SequenceOptions? range) : StoreCall(kind, key.Name)
+internal sealed class SequenceCall(CallKind kind, StoreKey key, string command, long amount, long first, SequenceOptions? range) : StoreCall(kind, key.Name)
 {
-    private const int IsNotNamed = 2;
+    private const int RangeNotSpecified = 2;
 
     private static readonly RedisScript Sequence = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Sequences/sequence.lua");
 
@@ -19,39 +19,39 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, lon
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [key];
 
-    public override byte[] Arguments { get; } = Write(what, amount, first, range);
+    public override byte[] Arguments { get; } = Write(command, amount, first, range);
 
-    public override Growth Growth => Kind.Writes ? new(Growth.OfKey(Name)) : default;
+    public override Growth Growth => Kind.Writes ? new(Growth.EstimateForKey(Name)) : default;
 
     /// <summary>Writes the range that the caller specified, which can be null, in the format that <c>load_sequence</c> expects.</summary>
     public static void AddRange(PartWriter part, SequenceOptions? range)
     {
-        var (minimum, maximum, cycles) = PartsOf(range);
+        var (minimum, maximum, cycles) = GetRangeValues(range);
         part.Add(minimum);
         part.Add(maximum);
         part.Add(cycles);
     }
 
     /// <summary>Formats the same values as <see cref="AddRange"/> as a string.</summary>
-    public static string TextOf(SequenceOptions? range)
+    public static string FormatRange(SequenceOptions? range)
     {
-        var (minimum, maximum, cycles) = PartsOf(range);
+        var (minimum, maximum, cycles) = GetRangeValues(range);
         return string.Create(CultureInfo.InvariantCulture, $"{minimum} {maximum} {cycles}");
     }
 
     /// <summary>Reads the range that applies.</summary>
-    public static SequenceOptions ReadRange(PartAnswer answer) => SequenceOptions.Range(answer.NextNumber(), answer.NextNumber(), answer.NextNumber() == 1);
+    public static SequenceOptions ReadRange(PartReply reply) => SequenceOptions.Range(reply.NextNumber(), reply.NextNumber(), reply.NextNumber() == 1);
 
-    private static (long Minimum, long Maximum, int Cycles) PartsOf(SequenceOptions? range) =>
+    private static (long Minimum, long Maximum, int Cycles) GetRangeValues(SequenceOptions? range) =>
         range is null
-            ? (SequenceOptions.Unbounded.Minimum, SequenceOptions.Unbounded.Maximum, IsNotNamed)
+            ? (SequenceOptions.Unbounded.Minimum, SequenceOptions.Unbounded.Maximum, RangeNotSpecified)
             : (range.Minimum, range.Maximum, range.Cycle ? 1 : 0);
 
-    private static byte[] Write(string what, long amount, long first, SequenceOptions? range)
+    private static byte[] Write(string command, long amount, long first, SequenceOptions? range)
     {
         var part = new PartWriter();
         part.Add(1);
-        part.Add(what);
+        part.Add(command);
         part.Add(amount);
         part.Add(first);
         AddRange(part, range);

@@ -19,7 +19,7 @@ internal sealed class EncodedTransaction
     private readonly int _database;
     private readonly PartWriter _part = new();
     private readonly List<StoreKey> _keys = [];
-    private readonly Dictionary<string, int> _places = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
     private readonly HashSet<int> _orderedAsText = [];
     private readonly HashSet<RedisLease> _lifetimes = [];
     private HashSet<(SlotLeases Leases, int Slot)>? _missingSlotLeases;
@@ -74,12 +74,12 @@ internal sealed class EncodedTransaction
         {
             case OperationKind.Get:
                 _part.Add("r");
-                _part.Add(Place(_keySpace.Entry(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
                 break;
             case OperationKind.Put:
                 _part.Add(operation.Lifetime is null ? "p" : "e");
-                _part.Add(Place(_keySpace.Entry(operation.Key)));
-                _part.Add(GroupOf(operation.Key));
+                _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
+                _part.Add(GetGroupPosition(operation.Key));
                 _part.Add((operation.ExpectedVersion + 1) ?? 0);
                 _part.Add(operation.Value.Span);
                 if (operation.Lifetime is { } lifetime)
@@ -87,16 +87,16 @@ internal sealed class EncodedTransaction
                 break;
             case OperationKind.Delete:
                 _part.Add("d");
-                _part.Add(Place(_keySpace.Entry(operation.Key)));
-                _part.Add(GroupOf(operation.Key));
+                _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
+                _part.Add(GetGroupPosition(operation.Key));
                 break;
             case OperationKind.GetGroup:
                 _part.Add("g");
-                _part.Add(Place(_keySpace.Group(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.Group(operation.Key)));
                 break;
             case OperationKind.Next:
                 _part.Add("s");
-                _part.Add(Place(_keySpace.Sequence(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.Sequence(operation.Key)));
                 _part.Add(operation.Count);
                 SequenceCall.AddRange(_part, operation.Range);
                 break;
@@ -115,24 +115,24 @@ internal sealed class EncodedTransaction
             return;
         }
 
-        var place = Place(comparison.Target switch
+        var position = GetOrAddKey(comparison.Target switch
         {
             ComparisonTarget.GroupVersion => _keySpace.Group(comparison.Key),
             ComparisonTarget.NextNumber => _keySpace.Sequence(comparison.Key),
             _ => _keySpace.Entry(comparison.Key),
         });
         if (comparison is { Target: ComparisonTarget.Text, Operator: ComparisonOperator.Greater or ComparisonOperator.Less })
-            _orderedAsText.Add(place);
-        var operand = comparison.Target == ComparisonTarget.NextNumber ? $"{comparison.Operand} {SequenceCall.TextOf(comparison.Range)}" : comparison.Operand;
-        Add(TargetLetter(comparison.Target) + OperatorSymbol(comparison.Operator), place, operand);
+            _orderedAsText.Add(position);
+        var operand = comparison.Target == ComparisonTarget.NextNumber ? $"{comparison.Operand} {SequenceCall.FormatRange(comparison.Range)}" : comparison.Operand;
+        Add(TargetLetter(comparison.Target) + OperatorSymbol(comparison.Operator), position, operand);
     }
 
     // A lease that is no longer valid is encoded as an empty ID. The lock might still contain its real ID, because the next lease in this
     // process can share it.
     private void Add(ILockLease lease)
     {
-        var ours = Usable(lease);
-        Add("l=", Place(StoreKeys.Lock(ours.Name, ours.LockKey)), ours.KeepAsItIs() ?? "");
+        var redis = ValidateLease(lease);
+        Add("l=", GetOrAddKey(StoreKeys.Lock(redis.Name, redis.LockKey)), redis.PinLocally() ?? "");
     }
 
     private void Add(Lifetime lifetime, string entry)
@@ -147,102 +147,102 @@ internal sealed class EncodedTransaction
 
         var (name, key, id) = lifetime switch
         {
-            { DetachedLease: { } detached } => Find(detached),
-            { Session: { } session } => Find(session, entry),
-            _ => Find(Usable(lifetime.Lease!)),
+            { DetachedLease: { } detached } => ResolveOwner(detached),
+            { Session: { } session } => ResolveOwner(session, entry),
+            _ => ResolveOwner(ValidateLease(lifetime.Lease!)),
         };
         _part.Add(0);
-        _part.Add(Place(StoreKeys.Lock(name, key)));
+        _part.Add(GetOrAddKey(StoreKeys.Lock(name, key)));
         _part.Add(id);
     }
 
-    private (LockName Name, string Key, string Id) Find(RedisLease lease)
+    private (LockName Name, string Key, string Id) ResolveOwner(RedisLease lease)
     {
-        var id = lease.KeepAsItIs();
+        var id = lease.PinLocally();
         if (id is not null)
             _lifetimes.Add(lease);
         return (lease.Name, lease.LockKey, id ?? NoLease);
     }
 
-    private (LockName Name, string Key, string Id) Find(IDetachedLease lease)
+    private (LockName Name, string Key, string Id) ResolveOwner(IDetachedLease lease)
     {
-        if (lease is not RedisDetachedLease ours)
+        if (lease is not RedisDetachedLease redis)
         {
             throw new ArgumentException(
                 $"The detached lease on lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). An entry in Redis can be bound only to a lease in Redis.",
                 nameof(lease));
         }
 
-        ThrowIfElsewhere(ours.Database, "lock", ours.Name);
-        return (ours.Name, ours.Keys.Lock, ours.LeaseId);
+        ThrowIfDifferentDatabase(redis.Database, "lock", redis.Name);
+        return (redis.Name, redis.Keys.Lock, redis.LeaseId);
     }
 
-    private (LockName Name, string Key, string Id) Find(ILockSession session, string entry)
+    private (LockName Name, string Key, string Id) ResolveOwner(ILockSession session, string entry)
     {
-        if (session is not RedisSession ours)
+        if (session is not RedisSession redis)
         {
             throw new ArgumentException(
                 $"The session is not in Redis ({session.GetType().Name}). An entry in Redis can be bound only to a session in Redis.", nameof(session));
         }
 
-        ThrowIfElsewhere(ours.Lease.Database, "session", ours.Lease.Name);
-        if (ours.SlotLeases is not { } leases)
-            return Find(ours.Lease);
+        ThrowIfDifferentDatabase(redis.Lease.Database, "session", redis.Lease.Name);
+        if (redis.SlotLeases is not { } leases)
+            return ResolveOwner(redis.Lease);
 
         var slot = _keySpace.Entry(entry).Slot;
         if (leases.Find(slot) is { } lease)
-            return Find(lease);
+            return ResolveOwner(lease);
         (_missingSlotLeases ??= []).Add((leases, slot));
-        return (ours.Lease.Name, leases.KeysOf(slot).Lock, NoLease);
+        return (redis.Lease.Name, leases.GetKeys(slot).Lock, NoLease);
     }
 
-    private RedisLease Usable(ILockLease lease)
+    private RedisLease ValidateLease(ILockLease lease)
     {
-        if (lease is not RedisLease ours)
+        if (lease is not RedisLease redis)
         {
             throw new ArgumentException(
                 $"The lease on lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). A transaction in Redis can depend only on leases in Redis.",
                 nameof(lease));
         }
 
-        if (ours.Database is null)
+        if (redis.Database is null)
         {
             throw new ArgumentException(
                 $"No transaction can depend on the lease on lock '{lease.Name}', because the lock is on a quorum of servers.", nameof(lease));
         }
 
-        ThrowIfElsewhere(ours.Database, "lock", ours.Name);
-        return ours;
+        ThrowIfDifferentDatabase(redis.Database, "lock", redis.Name);
+        return redis;
     }
 
-    private void ThrowIfElsewhere(int? database, string what, LockName name)
+    private void ThrowIfDifferentDatabase(int? database, string ownerType, LockName name)
     {
         if (database != _database)
         {
             throw new ArgumentException(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"The {what} '{name}' is in the logical database {database} of its server, and the store is in {_database}. "
+                    $"The {ownerType} '{name}' is in the logical database {database} of its server, and the store is in {_database}. "
                     + $"A transaction can depend only on locks in the store's own database. Give both the same defaultDatabase."),
                 "lease");
         }
     }
 
-    private void Add(string what, int place, string operand)
+    private void Add(string code, int position, string operand)
     {
-        _part.Add(what);
-        _part.Add(place);
+        _part.Add(code);
+        _part.Add(position);
         _part.Add(operand);
     }
 
-    private int GroupOf(string key) => EntryNames.GroupOf(key) is { } name ? Place(_keySpace.Group(name)) : 0;
+    private int GetGroupPosition(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_keySpace.Group(name)) : 0;
 
-    private int Place(StoreKey key)
+    private int GetOrAddKey(StoreKey key)
     {
-        if (_places.TryGetValue(key.Text, out var place))
-            return place;
+        if (_positions.TryGetValue(key.Text, out var position))
+            return position;
         _keys.Add(key);
-        return _places[key.Text] = _keys.Count;
+        return _positions[key.Text] = _keys.Count;
     }
 
     private static string TargetLetter(ComparisonTarget target) => target switch

@@ -25,9 +25,9 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
 
     public override byte[] Arguments => encoded.Arguments;
 
-    public override Growth Growth => new(GrowthOf(request));
+    public override Growth Growth => new(EstimateGrowth(request));
 
-    public override Exception Explain(string error)
+    public override Exception ToException(string error)
     {
         if (error.StartsWith(ReadsTooMuch, StringComparison.Ordinal))
         {
@@ -39,22 +39,22 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
 
         var isEnded = error.StartsWith(LeaseHasEnded, StringComparison.Ordinal);
         if (!isEnded && !error.StartsWith(NotComparable, StringComparison.Ordinal))
-            return base.Explain(error);
+            return base.ToException(error);
         var words = error.Split(' ', 3);
-        var place = int.Parse(words[1], CultureInfo.InvariantCulture);
+        var position = int.Parse(words[1], CultureInfo.InvariantCulture);
         if (isEnded)
-            return LifetimeRules.Ended(encoded.Keys[place - 1].Name);
-        return new InvalidOperationException(EntryNames.NotComparable(encoded.Keys[place - 1].Name, words[2], TargetOf(place)));
+            return LifetimeRules.CreateLeaseLostException(encoded.Keys[position - 1].Name);
+        return new InvalidOperationException(EntryNames.NotComparable(encoded.Keys[position - 1].Name, words[2], GetTarget(position)));
     }
 
-    private static long GrowthOf(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(GrowthOf), transaction.Else.Sum(GrowthOf));
+    private static long EstimateGrowth(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(EstimateGrowth), transaction.Else.Sum(EstimateGrowth));
 
-    private static long GrowthOf(Operation operation) => operation switch
+    private static long EstimateGrowth(Operation operation) => operation switch
     {
-        { Kind: OperationKind.Put } or { Count: > 0 } => Growth.OfKey(operation.Key, operation.Value.Length),
-        { Transaction: { } nested } => GrowthOf(nested),
+        { Kind: OperationKind.Put } or { Count: > 0 } => Growth.EstimateForKey(operation.Key, operation.Value.Length),
+        { Transaction: { } nested } => EstimateGrowth(nested),
         _ => 0,
     };
 
-    private ComparisonTarget TargetOf(int place) => encoded.OrderedAsText.Contains(place) ? ComparisonTarget.Text : ComparisonTarget.Number;
+    private ComparisonTarget GetTarget(int position) => encoded.OrderedAsText.Contains(position) ? ComparisonTarget.Text : ComparisonTarget.Number;
 }

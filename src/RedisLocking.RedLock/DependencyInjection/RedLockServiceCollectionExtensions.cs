@@ -27,12 +27,12 @@ public static class RedLockServiceCollectionExtensions
     public static IServiceCollection AddRedLockFactory(this IServiceCollection services, TimeSpan defaultWait)
     {
         ArgumentNullException.ThrowIfNull(services);
-        DistributedLockFactory.CheckDefaultWait(defaultWait, nameof(defaultWait));
+        DistributedLockFactory.ValidateDefaultWait(defaultWait, nameof(defaultWait));
         AdapterRegistration.AddSharedServices(services, Library);
         return services.AddSingleton<IDistributedLockFactory, DistributedLockFactory>(provider =>
         {
             var locks = provider.GetRequiredService<ILockProvider>();
-            return new DistributedLockFactory(locks, RedisProviders.SelectClock(locks, provider)) { DefaultWait = defaultWait };
+            return new DistributedLockFactory(locks, AdapterProviders.SelectClock(locks, provider)) { DefaultWait = defaultWait };
         });
     }
 

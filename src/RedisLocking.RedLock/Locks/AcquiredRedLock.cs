@@ -12,7 +12,7 @@ internal sealed class AcquiredRedLock(IDistributedLock mutex, ILockLease firstLe
     private int _extensions;
     private int _isDisposed;
 
-    public string Resource => OldNames.TextOf(firstLease.Name);
+    public string Resource => OldNames.GetOriginalName(firstLease.Name);
 
     /// <summary>Gets the ID of the first lease. As in RedLock.net, the value doesn't change when the lock is reacquired.</summary>
     public string LockId => firstLease.LeaseId;

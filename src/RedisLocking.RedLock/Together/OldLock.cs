@@ -8,17 +8,17 @@ namespace RedisLocking.Together;
 /// <summary>Represents a RedLock.net lock. Synchronous callers use its synchronous methods, to avoid depending on the thread pool.</summary>
 internal sealed class OldLock(IDistributedLockFactory factory, LockName name, TimeSpan expiry, TimeProvider time) : IOldLock
 {
-    private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryTime = TimeSpan.FromMilliseconds(100);
 
-    public async ValueTask<IOldHold?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
+    public async ValueTask<IOldLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var longest = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
+        var waitTime = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
         var requested = time.GetTimestamp();
         var redLock = BlockedThread.MayBlock
-            ? Create(longest, cancellationToken)
-            : await factory.CreateLockAsync(OldNames.TextOf(name), expiry, longest, Retry, cancellationToken).ConfigureAwait(false);
+            ? Create(waitTime, cancellationToken)
+            : await factory.CreateLockAsync(OldNames.GetOriginalName(name), expiry, waitTime, RetryTime, cancellationToken).ConfigureAwait(false);
         if (redLock.IsAcquired)
-            return new WatchedRedLock(redLock, expiry, time).Start(requested);
+            return new PolledRedLock(redLock, expiry, time).Start(requested);
 
         var status = redLock.Status;
         await OldHandles.ReleaseAsync(redLock).ConfigureAwait(false);
@@ -31,7 +31,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
     {
         try
         {
-            return factory.CreateLock(OldNames.TextOf(name), expiry, wait, Retry, cancellationToken);
+            return factory.CreateLock(OldNames.GetOriginalName(name), expiry, wait, RetryTime, cancellationToken);
         }
         catch (AggregateException) when (cancellationToken.IsCancellationRequested)
         {

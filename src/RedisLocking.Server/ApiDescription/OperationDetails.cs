@@ -33,7 +33,7 @@ internal static class OperationDetails
         ["cycle"] = "Whether the sequence restarts after its last number.",
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    private const string LeaseId = "The `leaseId` of a holder. If that lease doesn't hold the lock, the lock isn't released.";
+    private const string LeaseIdDescription = "The `leaseId` of a holder. If that lease doesn't hold the lock, the lock isn't released.";
 
     public static Task Add(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
     {
@@ -48,7 +48,7 @@ internal static class OperationDetails
     private static void AddParameters(OpenApiOperation operation, string path, IEnumerable<RequestHeader> headers)
     {
         operation.Parameters ??= [];
-        var pathParameter = NameIn(path);
+        var pathParameter = FindTrailingParameter(path);
         if (pathParameter is not null && operation.Parameters.All(parameter => parameter.Name != pathParameter))
         {
             var schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1 };
@@ -59,7 +59,7 @@ internal static class OperationDetails
         foreach (var parameter in operation.Parameters.OfType<OpenApiParameter>())
         {
             var isLeaseId = parameter is { Name: "lease", In: ParameterLocation.Query };
-            parameter.Description ??= isLeaseId ? LeaseId : Parameters.GetValueOrDefault(parameter.Name ?? "");
+            parameter.Description ??= isLeaseId ? LeaseIdDescription : Parameters.GetValueOrDefault(parameter.Name ?? "");
         }
 
         var allHeaders = pathParameter is "name" or "key" ? headers.Append(NameHeader.Description) : headers;
@@ -71,5 +71,5 @@ internal static class OperationDetails
     }
 
     // Returns the parameter in the last path segment. ASP.NET Core can miss it, because endpoints read it from the raw path.
-    private static string? NameIn(string path) => path.EndsWith('}') ? path[(path.LastIndexOf('{') + 1)..^1] : null;
+    private static string? FindTrailingParameter(string path) => path.EndsWith('}') ? path[(path.LastIndexOf('{') + 1)..^1] : null;
 }

@@ -9,17 +9,17 @@ internal static class ResponseDetails
 {
     public static void Add(OpenApiResponse response, int status, IList<object> metadata)
     {
-        var ownText = metadata.OfType<ProblemText>().LastOrDefault(problem => problem.Status == status)?.Text;
-        response.Description = ownText ?? Of(status) ?? response.Description;
+        var customText = metadata.OfType<ProblemDescription>().LastOrDefault(problem => problem.Status == status)?.Text;
+        response.Description = customText ?? GetDefaultDescription(status) ?? response.Description;
 
         // A 409 has a Retry-After header only if it has the default meaning, a held lock, which resolves over time.
-        if (status is 429 or 503 || (status == 409 && ownText is null))
+        if (status is 429 or 503 || (status == 409 && customText is null))
             AddHeader(response, "Retry-After", JsonSchemaType.Integer, "The number of seconds to wait before retrying.");
         foreach (var header in metadata.OfType<ResponseHeader>().Where(header => header.Statuses.Contains(status)))
             AddHeader(response, header.Name, JsonSchemaType.String, header.Description);
     }
 
-    private static string? Of(int status) => status switch
+    private static string? GetDefaultDescription(int status) => status switch
     {
         400 => "`bad-request`: the request is invalid. `detail` describes the error and the allowed values.",
         401 => "`unauthorized`: the API key is missing or unknown.",

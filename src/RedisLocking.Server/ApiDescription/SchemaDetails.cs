@@ -16,21 +16,21 @@ namespace RedisLocking.Server.ApiDescription;
 internal static class SchemaDetails
 {
     /// <summary>Returns whether a type has a custom JSON converter. Its schema is short, so it's inlined.</summary>
-    public static bool IsSimple(Type type) => Of(type) is not null;
+    public static bool IsInlined(Type type) => FindInlineSchema(type) is not null;
 
     public static Task Add(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
         var type = context.JsonTypeInfo.Type;
-        if (Of(type) is { } simple)
-            Become(schema, simple, isNullable: context.JsonPropertyInfo?.IsGetNullable ?? false);
+        if (FindInlineSchema(type) is { } simple)
+            ApplyInlineSchema(schema, simple, isNullable: context.JsonPropertyInfo?.IsGetNullable ?? false);
         if (context.JsonPropertyInfo is { AttributeProvider: { } property })
             DescribeProperty(schema, property);
-        foreach (var one in context.JsonPropertyInfo is null ? context.JsonTypeInfo.Properties : [])
+        foreach (var jsonProperty in context.JsonPropertyInfo is null ? context.JsonTypeInfo.Properties : [])
         {
             // A property that is omitted when it's null can't be required.
-            var attributes = one.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
+            var attributes = jsonProperty.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
             if (attributes is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
-                schema.Required?.Remove(one.Name);
+                schema.Required?.Remove(jsonProperty.Name);
         }
 
         if (type == typeof(ProblemDetails))
@@ -45,7 +45,7 @@ internal static class SchemaDetails
         return Task.CompletedTask;
     }
 
-    private static OpenApiSchema? Of(Type type)
+    private static OpenApiSchema? FindInlineSchema(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (type == typeof(LeaseHandle))
@@ -66,7 +66,7 @@ internal static class SchemaDetails
         return type == typeof(StoredJson) || type == typeof(JsonElement) ? new OpenApiSchema { Description = "Any JSON." } : null;
     }
 
-    private static void Become(OpenApiSchema schema, OpenApiSchema simple, bool isNullable)
+    private static void ApplyInlineSchema(OpenApiSchema schema, OpenApiSchema simple, bool isNullable)
     {
         schema.Type = simple.Type is { } type && isNullable ? type | JsonSchemaType.Null : simple.Type;
         schema.Format = simple.Format;
@@ -93,16 +93,16 @@ internal static class SchemaDetails
         {
             Type = JsonSchemaType.String,
             Description = "The machine-readable error type. Later versions might add types. For an unknown type, use the status code.",
-            Enum = [.. ProblemCodes.All().Select(code => (JsonNode)JsonValue.Create(ProblemCodes.TypeOf(code)))],
+            Enum = [.. ProblemCodes.All().Select(code => (JsonNode)JsonValue.Create(ProblemCodes.GetTypeUri(code)))],
         };
-        schema.Properties["title"] = Text("A human-readable summary of the error.");
+        schema.Properties["title"] = CreateStringSchema("A human-readable summary of the error.");
         schema.Properties["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The HTTP status code." };
-        schema.Properties["detail"] = Text("An explanation of the error and how to fix it.");
-        schema.Properties["traceId"] = Text("The trace ID of the request.");
+        schema.Properties["detail"] = CreateStringSchema("An explanation of the error and how to fix it.");
+        schema.Properties["traceId"] = CreateStringSchema("The trace ID of the request.");
         schema.Properties.Remove("instance"); // The service never returns it.
-        schema.Properties["version"] = Number("For the type stale: the current version of the value, or 0 if the value doesn't exist.");
-        schema.Properties["oldestRevision"] = Number("For the type compacted: the oldest revision in the history.");
-        schema.Properties["left"] = Number("For the type exhausted: the count of remaining numbers in the sequence.");
+        schema.Properties["version"] = CreateIntegerSchema("For the type stale: the current version of the value, or 0 if the value doesn't exist.");
+        schema.Properties["oldestRevision"] = CreateIntegerSchema("For the type compacted: the oldest revision in the history.");
+        schema.Properties["left"] = CreateIntegerSchema("For the type exhausted: the count of remaining numbers in the sequence.");
         schema.Properties["maxWait"] = new OpenApiSchema
         {
             Type = JsonSchemaType.Number,
@@ -112,8 +112,8 @@ internal static class SchemaDetails
         schema.Required = new HashSet<string>(StringComparer.Ordinal) { "type", "title", "status" };
     }
 
-    private static OpenApiSchema Text(string description) => new() { Type = JsonSchemaType.String, Description = description };
+    private static OpenApiSchema CreateStringSchema(string description) => new() { Type = JsonSchemaType.String, Description = description };
 
-    private static OpenApiSchema Number(string description) =>
+    private static OpenApiSchema CreateIntegerSchema(string description) =>
         new() { Type = JsonSchemaType.Integer, Format = "int64", Description = description };
 }

@@ -21,7 +21,7 @@ internal static class ServiceDocument
 
     public static void Describe(OpenApiOptions options)
     {
-        options.CreateSchemaReferenceId = type => SchemaDetails.IsSimple(type.Type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
+        options.CreateSchemaReferenceId = type => SchemaDetails.IsInlined(type.Type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
         options.AddSchemaTransformer(SchemaDetails.Add);
         options.AddOperationTransformer(OperationDetails.Add);
         options.AddDocumentTransformer((document, _, _) =>

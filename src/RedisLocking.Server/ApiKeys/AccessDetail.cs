@@ -7,18 +7,18 @@ namespace RedisLocking.Server.ApiKeys;
 internal static class AccessDetail
 {
     /// <summary>Returns the reason why access was denied, or null if the response isn't related to the API key.</summary>
-    public static string? Of(HttpContext context) => context.Response.StatusCode switch
+    public static string? Find(HttpContext context) => context.Response.StatusCode switch
     {
         StatusCodes.Status401Unauthorized => ApiKeyHandler.HasKey(context.Request)
             ? "The API key is unknown. It might have been mistyped, replaced or removed."
-            : ProblemCodes.DetailOfStatus(StatusCodes.Status401Unauthorized),
-        StatusCodes.Status403Forbidden when ScopeOf(context) is { } scope =>
+            : ProblemCodes.GetDefaultDetail(StatusCodes.Status401Unauthorized),
+        StatusCodes.Status403Forbidden when FindRequiredScope(context) is { } scope =>
             $"This operation requires an API key with the scope {scope}. The key '{context.User.Identity?.Name}' has {GetCallerScopes(context)}.",
         _ => null,
     };
 
     private static string GetCallerScopes(HttpContext context) => string.Join(", ", context.User.FindAll(CallerClaims.Scope).Select(claim => claim.Value));
 
-    private static string? ScopeOf(HttpContext context) =>
+    private static string? FindRequiredScope(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetOrderedMetadata<IAuthorizeData>().Select(data => data.Policy).OfType<string>().LastOrDefault();
 }

@@ -7,21 +7,21 @@ internal sealed class AccessOptionsValidator(IHostEnvironment environment) : IVa
 {
     public ValidateOptionsResult Validate(string? name, AccessOptions options)
     {
-        var mistakes = FindMistakes(options).ToList();
-        return mistakes.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(mistakes);
+        var errors = FindErrors(options).ToList();
+        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
     }
 
-    private IEnumerable<string> FindMistakes(AccessOptions options)
+    private IEnumerable<string> FindErrors(AccessOptions options)
     {
-        var file = options.ApiKeysFile is { Length: > 0 } path ? KeysFile.Read(path) : new KeysFile([], Mistake: null);
-        if (file.Mistake is { } wrong)
-            yield return $"Service:ApiKeysFile, {options.ApiKeysFile}: {wrong}";
+        var file = options.ApiKeysFile is { Length: > 0 } path ? KeysFile.Read(path) : new KeysFile([], Error: null);
+        if (file.Error is { } fileError)
+            yield return $"Service:ApiKeysFile, {options.ApiKeysFile}: {fileError}";
         IReadOnlyList<ApiKeyOptions> keys = [.. options.ApiKeys, .. file.Keys];
-        foreach (var mistake in ApiKey.FindMistakes(keys))
-            yield return mistake;
+        foreach (var error in ApiKey.FindErrors(keys))
+            yield return error;
         if (keys.Count > 0 && options.AllowAnonymous)
             yield return "Service:AllowAnonymous is true, so the API keys have no effect. Remove the keys or AllowAnonymous.";
-        if (keys.Count == 0 && file.Mistake is null && !options.AllowAnonymous && !environment.IsDevelopment())
+        if (keys.Count == 0 && file.Error is null && !options.AllowAnonymous && !environment.IsDevelopment())
         {
             yield return "There are no API keys (Service:ApiKeys, Service:ApiKeysFile), so no client could use the service. "
                 + "Create a key with the argument 'create-key' and configure its hash, "

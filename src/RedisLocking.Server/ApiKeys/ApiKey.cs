@@ -15,15 +15,15 @@ internal sealed class ApiKey
     {
         _hash = TryReadHash(options.Hash, out var hash) ? hash : throw new ArgumentException("The key's options were not validated.", nameof(options));
         Name = options.Name!;
-        IsLimited = options.Prefixes.Count > 0;
-        Principal = CallerClaims.Make(options.Name!, options.Scopes, options.Prefixes);
+        IsRestricted = options.Prefixes.Count > 0;
+        Principal = CallerClaims.CreatePrincipal(options.Name!, options.Scopes, options.Prefixes);
     }
 
     /// <summary>Gets the name of the key.</summary>
     public string Name { get; }
 
     /// <summary>Gets a value indicating whether the key is restricted to names with one of its prefixes.</summary>
-    public bool IsLimited { get; }
+    public bool IsRestricted { get; }
 
     /// <summary>Gets the principal of a caller that uses this key.</summary>
     public ClaimsPrincipal Principal { get; }
@@ -32,21 +32,21 @@ internal sealed class ApiKey
     public bool Matches(ReadOnlySpan<byte> digest) => CryptographicOperations.FixedTimeEquals(_hash, digest);
 
     /// <summary>Returns the configuration errors of the keys. If there are any, none of the keys is accepted.</summary>
-    public static IEnumerable<string> FindMistakes(IReadOnlyList<ApiKeyOptions> keys) => keys
-        .SelectMany((key, index) => FindMistakes(key).Select(mistake => $"API key {index + 1} ({key.Name ?? "without a name"}): {mistake}"))
+    public static IEnumerable<string> FindErrors(IReadOnlyList<ApiKeyOptions> keys) => keys
+        .SelectMany((key, index) => FindErrors(key).Select(error => $"API key {index + 1} ({key.Name ?? "without a name"}): {error}"))
         .Concat(FindDuplicateNames(keys));
 
     /// <summary>Returns warnings for settings that are valid but probably unintended.</summary>
-    public static IEnumerable<string> FindDoubts(IEnumerable<ApiKeyOptions> keys) => keys.SelectMany(FindDoubts);
+    public static IEnumerable<string> FindWarnings(IEnumerable<ApiKeyOptions> keys) => keys.SelectMany(FindWarnings);
 
     private static IEnumerable<string> FindDuplicateNames(IEnumerable<ApiKeyOptions> keys) => keys
         .GroupBy(key => key.Name, StringComparer.Ordinal)
         .Where(group => group.Count() > 1)
         .Select(group => $"There are two API keys with the name '{group.Key}'.");
 
-    private static IEnumerable<string> FindDoubts(ApiKeyOptions key)
+    private static IEnumerable<string> FindWarnings(ApiKeyOptions key)
     {
-        if (key.HasEmptiedPrefixes)
+        if (key.HasEmptyPrefixList)
             yield return $"API key '{key.Name}' may use all names, because its list of prefixes is empty. If this is intended, remove Prefixes.";
         foreach (var prefix in key.Prefixes)
         {
@@ -67,7 +67,7 @@ internal sealed class ApiKey
         }
     }
 
-    private static IEnumerable<string> FindMistakes(ApiKeyOptions key)
+    private static IEnumerable<string> FindErrors(ApiKeyOptions key)
     {
         if (string.IsNullOrWhiteSpace(key.Name))
             yield return "Name is missing.";

@@ -24,8 +24,8 @@ internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions>
 
     private AuthenticateResult Authenticate()
     {
-        if (keys.IsOpen)
-            return AuthenticateResult.Success(new AuthenticationTicket(CallerClaims.Anybody, SchemeName));
+        if (keys.AllowsAnonymous)
+            return AuthenticateResult.Success(new AuthenticationTicket(CallerClaims.Anonymous, SchemeName));
         if (!TryReadKey(Request, out var key))
             return AuthenticateResult.NoResult();
         return keys.Find(key) is { } caller

@@ -26,21 +26,21 @@ internal sealed class ApiKeyOptions
     public IList<string> Prefixes { get; set; } = [];
 
     /// <summary>Gets a value indicating whether the prefix list is present but empty, which can remove a restriction by accident.</summary>
-    internal bool HasEmptiedPrefixes { get; private set; }
+    internal bool HasEmptyPrefixList { get; private set; }
 
     /// <summary>Reads the keys from a section that <see cref="SettingsReader"/> has validated.</summary>
     public static IReadOnlyList<ApiKeyOptions> ReadAll(IConfigurationSection keys) => [.. keys.GetChildren().Select(Read)];
 
     private static ApiKeyOptions Read(IConfigurationSection key)
     {
-        string[] All(string name) => [.. key.GetSection(name).GetChildren().Select(element => element.Value!)];
+        string[] ReadList(string name) => [.. key.GetSection(name).GetChildren().Select(element => element.Value!)];
         return new ApiKeyOptions
         {
             Name = key[nameof(Name)],
             Hash = key[nameof(Hash)],
-            Scopes = All(nameof(Scopes)),
-            Prefixes = All(nameof(Prefixes)),
-            HasEmptiedPrefixes = key[nameof(Prefixes)] is not null,
+            Scopes = ReadList(nameof(Scopes)),
+            Prefixes = ReadList(nameof(Prefixes)),
+            HasEmptyPrefixList = key[nameof(Prefixes)] is not null,
         };
     }
 }

@@ -9,10 +9,10 @@ namespace RedisLocking.Server.ApiKeys;
 internal sealed class ApiKeyRing
 {
     private readonly AccessOptions _options;
-    private string? _text;
+    private string? _fileText;
     private volatile IReadOnlyList<ApiKeyOptions> _accepted;
     private volatile ApiKey[] _keys;
-    private volatile string? _mistake;
+    private volatile string? _error;
 
     public ApiKeyRing(IOptions<AccessOptions> options, IHostEnvironment environment)
     {
@@ -21,30 +21,30 @@ internal sealed class ApiKeyRing
         _keys = [.. _accepted.Select(key => new ApiKey(key))];
         if (_options.ApiKeysFile is { Length: > 0 } file)
             TryReplace(KeysFile.Read(file));
-        IsOpen = _options.AllowAnonymous || (_keys.Length == 0 && _mistake is null && environment.IsDevelopment());
+        AllowsAnonymous = _options.AllowAnonymous || (_keys.Length == 0 && _error is null && environment.IsDevelopment());
     }
 
     /// <summary>Gets a value indicating whether anonymous callers are accepted. The value doesn't change until the service restarts.</summary>
-    public bool IsOpen { get; }
+    public bool AllowsAnonymous { get; }
 
     /// <summary>Gets the number of accepted keys.</summary>
     public int Count => _keys.Length;
 
     /// <summary>Gets the error that prevents the current key file from being used, or null if there is none.</summary>
-    public string? Mistake => _mistake;
+    public string? Error => _error;
 
     /// <summary>Gets warnings for key settings that are valid but probably unintended.</summary>
-    public IEnumerable<string> Doubts => ApiKey.FindDoubts(_accepted);
+    public IEnumerable<string> Warnings => ApiKey.FindWarnings(_accepted);
 
     /// <summary>Replaces the keys from the file if the file has changed and the new keys are valid.</summary>
     /// <returns>Whether the keys were replaced.</returns>
     public bool TryReplace(KeysFile file)
     {
         IReadOnlyList<ApiKeyOptions> all = [.. _options.ApiKeys, .. file.Keys];
-        _mistake = file.Mistake ?? ApiKey.FindMistakes(all).Concat(FindLostLimits(file.Keys)).FirstOrDefault();
-        if (_mistake is not null || file.Text == _text)
+        _error = file.Error ?? ApiKey.FindErrors(all).Concat(FindRemovedRestrictions(file.Keys)).FirstOrDefault();
+        if (_error is not null || file.Text == _fileText)
             return false;
-        _text = file.Text;
+        _fileText = file.Text;
         _accepted = all;
         _keys = [.. all.Select(key => new ApiKey(key))];
         return true;
@@ -58,18 +58,18 @@ internal sealed class ApiKeyRing
 
         // Compare all keys, so that the response time doesn't reveal which one matched.
         ClaimsPrincipal? found = null;
-        foreach (var one in _keys)
+        foreach (var candidate in _keys)
         {
-            if (one.Matches(digest))
-                found = one.Principal;
+            if (candidate.Matches(digest))
+                found = candidate.Principal;
         }
 
         return found;
     }
 
     /// <summary>Returns an error for each key that would become unrestricted because its last prefix was removed.</summary>
-    private IEnumerable<string> FindLostLimits(IEnumerable<ApiKeyOptions> keys) => keys
-        .Where(key => key.HasEmptiedPrefixes && _keys.Any(before => before.Name == key.Name && before.IsLimited))
+    private IEnumerable<string> FindRemovedRestrictions(IEnumerable<ApiKeyOptions> keys) => keys
+        .Where(key => key.HasEmptyPrefixList && _keys.Any(previous => previous.Name == key.Name && previous.IsRestricted))
         .Select(
             key =>
                 $"API key '{key.Name}' had Prefixes, and now has an empty list, which would allow all names. If this is intended, remove Prefixes. "

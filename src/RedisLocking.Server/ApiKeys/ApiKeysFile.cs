@@ -9,27 +9,27 @@ namespace RedisLocking.Server.ApiKeys;
 /// </summary>
 internal sealed class ApiKeysFile(ApiKeyRing ring, IOptions<AccessOptions> options, TimeProvider time, ILogger<ApiKeysFile> logger) : BackgroundService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (options.Value.ApiKeysFile is not { Length: > 0 } file)
             return;
-        using var timer = new PeriodicTimer(Pause, time);
+        using var timer = new PeriodicTimer(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
-            Look(KeysFile.Read(file));
+            Reload(KeysFile.Read(file));
     }
 
-    private void Look(KeysFile file)
+    private void Reload(KeysFile file)
     {
-        var before = ring.Mistake;
+        var previousError = ring.Error;
         var isChanged = ring.TryReplace(file);
-        if (ring.Mistake is { } mistake && mistake != before)
-            logger.ApiKeysWrong(mistake);
+        if (ring.Error is { } error && error != previousError)
+            logger.ApiKeysInvalid(error);
         if (!isChanged)
             return;
         logger.ApiKeysRead(ring.Count);
-        foreach (var doubt in ring.Doubts)
-            logger.ApiKeysDoubtful(doubt);
+        foreach (var warning in ring.Warnings)
+            logger.ApiKeyWarning(warning);
     }
 }

@@ -11,32 +11,32 @@ internal static class CallerClaims
     private const string Scheme = ApiKeyHandler.SchemeName;
 
     /// <summary>The principal of every caller when the service allows anonymous access.</summary>
-    public static readonly ClaimsPrincipal Anybody = Make("anonymous", [Scopes.Admin], []);
+    public static readonly ClaimsPrincipal Anonymous = CreatePrincipal("anonymous", [Scopes.Admin], []);
 
-    public static ClaimsPrincipal Make(string name, IEnumerable<string> scopes, IEnumerable<string> prefixes) => new(new ClaimsIdentity(
+    public static ClaimsPrincipal CreatePrincipal(string name, IEnumerable<string> scopes, IEnumerable<string> prefixes) => new(new ClaimsIdentity(
         [
             new Claim(ClaimTypes.Name, name),
-            .. scopes.SelectMany(Scopes.With).Distinct(StringComparer.Ordinal).Select(scope => new Claim(Scope, scope)),
+            .. scopes.SelectMany(Scopes.Expand).Distinct(StringComparer.Ordinal).Select(scope => new Claim(Scope, scope)),
             .. prefixes.Select(prefix => new Claim(Prefix, prefix)),
         ],
         Scheme));
 
     /// <summary>Returns whether the caller is restricted to names with certain prefixes.</summary>
-    public static bool IsLimited(this ClaimsPrincipal caller) => caller.HasClaim(claim => claim.Type == Prefix);
+    public static bool IsRestricted(this ClaimsPrincipal caller) => caller.HasClaim(claim => claim.Type == Prefix);
 
     /// <summary>Returns whether the caller is allowed to use a name.</summary>
-    public static bool MayUse(this ClaimsPrincipal caller, string name)
+    public static bool CanAccess(this ClaimsPrincipal caller, string name)
     {
-        var isLimited = false;
+        var isRestricted = false;
         foreach (var claim in caller.Claims)
         {
             if (claim.Type != Prefix)
                 continue;
             if (name.StartsWith(claim.Value, StringComparison.Ordinal))
                 return true;
-            isLimited = true;
+            isRestricted = true;
         }
 
-        return !isLimited;
+        return !isRestricted;
     }
 }

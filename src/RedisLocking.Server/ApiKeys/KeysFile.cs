@@ -10,11 +10,11 @@ namespace RedisLocking.Server.ApiKeys;
 /// Represents the contents of an API key file. The file is parsed like the <c>Service</c> section, and can be UTF-8 or any encoding with a byte-order mark.
 /// </summary>
 /// <param name="Keys">The keys.</param>
-/// <param name="Mistake">The error that prevents the keys from being used, or null if the file is valid.</param>
+/// <param name="Error">The error that prevents the keys from being used, or null if the file is valid.</param>
 /// <param name="Text">The text of the file, or null if the file is invalid or couldn't be read.</param>
-internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mistake, string? Text = null)
+internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error, string? Text = null)
 {
-    private static readonly SettingDefinition[] Known = [AccessOptions.KeysSetting];
+    private static readonly SettingDefinition[] KnownSettings = [AccessOptions.KeysSetting];
 
     public static KeysFile Read(string path)
     {
@@ -24,7 +24,7 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mista
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            return Wrong($"The file cannot be read: {failure.Message}");
+            return Invalid($"The file cannot be read: {failure.Message}");
         }
     }
 
@@ -33,28 +33,28 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mista
         // Decoding replaces invalid UTF-8 bytes with U+FFFD.
         var invalidIndex = text.IndexOf('\uFFFD', StringComparison.Ordinal);
         if (invalidIndex >= 0)
-            return Wrong($"The file is not UTF-8 at line {text.AsSpan(0, invalidIndex).Count('\n') + 1}. Save it as UTF-8 instead of ANSI or Windows-1252.");
+            return Invalid($"The file is not UTF-8 at line {text.AsSpan(0, invalidIndex).Count('\n') + 1}. Save it as UTF-8 instead of ANSI or Windows-1252.");
         var json = Encoding.UTF8.GetBytes(text);
-        if (JsonSyntax.FindMistake(json, isForPeople: true) is { } syntax)
-            return Wrong($"The file is {syntax}.");
+        if (JsonSyntax.FindMistake(json, isForPeople: true) is { } syntaxError)
+            return Invalid($"The file is {syntaxError}.");
 
-        IConfiguration read;
+        IConfiguration configuration;
         try
         {
-            read = new ConfigurationBuilder().Add(new JsonStreamConfigurationSource { Stream = new MemoryStream(json) }).Build();
+            configuration = new ConfigurationBuilder().Add(new JsonStreamConfigurationSource { Stream = new MemoryStream(json) }).Build();
         }
-        catch (FormatException twice)
+        catch (FormatException duplicateKey)
         {
-            return Wrong(twice.Message);
+            return Invalid(duplicateKey.Message);
         }
 
         var reader = new SettingsReader();
-        reader.Read(read, Known);
+        reader.Read(configuration, KnownSettings);
         if (reader.Mistakes is [var first, ..])
-            return Wrong(first);
-        var section = read.GetSection(AccessOptions.KeysSetting.Name);
-        return section.Exists() ? new KeysFile(ApiKeyOptions.ReadAll(section), Mistake: null, text) : Wrong("The file has no ApiKeys.");
+            return Invalid(first);
+        var section = configuration.GetSection(AccessOptions.KeysSetting.Name);
+        return section.Exists() ? new KeysFile(ApiKeyOptions.ReadAll(section), Error: null, text) : Invalid("The file has no ApiKeys.");
     }
 
-    private static KeysFile Wrong(string mistake) => new([], mistake);
+    private static KeysFile Invalid(string error) => new([], error);
 }

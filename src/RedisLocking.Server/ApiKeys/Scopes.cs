@@ -21,7 +21,7 @@ internal static class Scopes
     public static readonly string[] All = [Lock, Read, Store, StoreRead, Admin];
 
     /// <summary>Returns a scope and the scopes that it includes.</summary>
-    public static IEnumerable<string> With(string scope) => scope switch
+    public static IEnumerable<string> Expand(string scope) => scope switch
     {
         Admin => All,
         Store => [Store, StoreRead],

@@ -9,5 +9,5 @@ internal static class UnrestrictedKeyExtensions
     public static RouteHandlerBuilder RequireUnrestrictedKey(this RouteHandlerBuilder route) => route.AddEndpointFilter(RejectRestrictedKeyAsync);
 
     private static ValueTask<object?> RejectRestrictedKeyAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
-        context.HttpContext.User.IsLimited() ? ValueTask.FromResult<object?>(ServiceProblems.UnrestrictedKeyRequired()) : next(context);
+        context.HttpContext.User.IsRestricted() ? ValueTask.FromResult<object?>(ServiceProblems.UnrestrictedKeyRequired()) : next(context);
 }

@@ -12,35 +12,35 @@ internal static class JsonRequestBody
     /// <summary>Reads the body. Returns null if there is none, or if it is <c>null</c>.</summary>
     /// <param name="context">The request.</param>
     /// <param name="type">The type to read.</param>
-    /// <param name="allowed">A description of a valid body, which completes the sentence <c>The body must be</c>.</param>
+    /// <param name="expectedFormat">A description of a valid body, which completes the sentence <c>The body must be</c>.</param>
     /// <exception cref="ProblemException">The body isn't valid JSON for the type.</exception>
-    public static async Task<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type, string allowed)
+    public static async Task<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type, string expectedFormat)
         where T : class
     {
-        if (await ReadTextAsync(context) is not { } text)
+        if (await ReadBytesAsync(context) is not { } text)
             return null;
         try
         {
             return JsonSerializer.Deserialize(text.Span, type);
         }
-        catch (JsonException mistake)
+        catch (JsonException exception)
         {
-            if (JsonSyntax.FindMistake(text.Span) is { } syntax)
-                throw ProblemException.BadRequest($"The body is {syntax}.");
-            var where = mistake.Path is { Length: > 1 } path ? $" The error is at {path}." : "";
-            throw ProblemException.BadRequest($"The body must be {allowed}.{where}");
+            if (JsonSyntax.FindMistake(text.Span) is { } syntaxError)
+                throw ProblemException.BadRequest($"The body is {syntaxError}.");
+            var location = exception.Path is { Length: > 1 } path ? $" The error is at {path}." : "";
+            throw ProblemException.BadRequest($"The body must be {expectedFormat}.{location}");
         }
     }
 
     /// <summary>Reads a required body.</summary>
     /// <inheritdoc cref="ReadAsync{T}"/>
-    public static async Task<T> RequireAsync<T>(HttpContext context, JsonTypeInfo<T> type, string allowed)
+    public static async Task<T> ReadRequiredAsync<T>(HttpContext context, JsonTypeInfo<T> type, string expectedFormat)
         where T : class =>
-        await ReadAsync(context, type, allowed) ?? throw ProblemException.BadRequest($"The body must be {allowed}.");
+        await ReadAsync(context, type, expectedFormat) ?? throw ProblemException.BadRequest($"The body must be {expectedFormat}.");
 
     /// <summary>Reads the bytes of the body without a byte-order mark. Returns null if there is no body.</summary>
     /// <exception cref="ProblemException">The content type is not JSON.</exception>
-    public static async Task<ReadOnlyMemory<byte>?> ReadTextAsync(HttpContext context)
+    public static async Task<ReadOnlyMemory<byte>?> ReadBytesAsync(HttpContext context)
     {
         var request = context.Request;
         var hasNoBody = request.ContentLength == 0
@@ -50,7 +50,7 @@ internal static class JsonRequestBody
         if (!request.HasJsonContentType())
         {
             const int status = StatusCodes.Status415UnsupportedMediaType;
-            throw new ProblemException(status, ProblemCodes.BadRequest, ProblemCodes.DetailOfStatus(status)!);
+            throw new ProblemException(status, ProblemCodes.BadRequest, ProblemCodes.GetDefaultDetail(status)!);
         }
 
         var text = await context.RequestServices.GetRequiredService<BodyMemory>().ReadAsync(context);

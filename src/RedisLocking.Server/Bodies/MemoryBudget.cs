@@ -21,7 +21,7 @@ internal sealed class MemoryBudget : IDisposable
     private const int Unit = 1024;
 
     // The default deadline of a Redis call. A request that is queued behind pending calls is rejected when its own call would have timed out.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RejectionCheckInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SlowClientCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly int _units;
@@ -30,14 +30,14 @@ internal sealed class MemoryBudget : IDisposable
     private readonly SlowClients _slowClients;
     private readonly ITimer _slowClientCheck;
     private readonly ConcurrentDictionary<MemoryReservation, bool> _reservations = [];
-    private int _keptForRedis;
+    private int _awaitingRedis;
     private int _queued;
 
     /// <param name="bytes">The total size of the reservations.</param>
-    /// <param name="waitingBytes">The total size that queued requests can wait for.</param>
+    /// <param name="queueBytes">The total size that queued requests can wait for.</param>
     /// <param name="time">The clock.</param>
     /// <param name="slowClients">Disconnects slow clients.</param>
-    public MemoryBudget(long bytes, long waitingBytes, TimeProvider time, SlowClients slowClients)
+    public MemoryBudget(long bytes, long queueBytes, TimeProvider time, SlowClients slowClients)
     {
         _units = (int)(bytes / Unit);
         _time = time;
@@ -45,7 +45,7 @@ internal sealed class MemoryBudget : IDisposable
         _limiter = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
             PermitLimit = _units,
-            QueueLimit = (int)Math.Min(waitingBytes / Unit, int.MaxValue),
+            QueueLimit = (int)Math.Min(queueBytes / Unit, int.MaxValue),
             QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
         });
         _slowClientCheck = time.CreateTimer(_ => DisconnectSlowClients(), state: null, SlowClientCheckInterval, SlowClientCheckInterval);
@@ -54,7 +54,7 @@ internal sealed class MemoryBudget : IDisposable
     /// <summary>Waits until the memory for a request is available. Sending the response counts as a transfer.</summary>
     /// <returns>The reservation. It's released when it's disposed or when the request completes.</returns>
     /// <exception cref="ProblemException">The queue is full, the request was queued for too long, or Redis is unavailable.</exception>
-    public async ValueTask<MemoryReservation> TakeAsync(HttpContext context, long bytes)
+    public async ValueTask<MemoryReservation> ReserveAsync(HttpContext context, long bytes)
     {
         var lease = await WaitAsync(bytes, context.RequestAborted);
         if (!lease.IsAcquired)
@@ -72,7 +72,7 @@ internal sealed class MemoryBudget : IDisposable
     }
 
     /// <summary>Waits without a time limit for the memory for part of a stream. The caller starts the transfer and disposes the result.</summary>
-    public async ValueTask<MemoryReservation> TakeForStreamAsync(HttpContext context, long bytes, CancellationToken cancellationToken)
+    public async ValueTask<MemoryReservation> ReserveForStreamAsync(HttpContext context, long bytes, CancellationToken cancellationToken)
     {
         var lease = await AcquireAsync(bytes, cancellationToken);
         return Track(context, lease, calls: null);
@@ -108,13 +108,13 @@ internal sealed class MemoryBudget : IDisposable
 
     private async ValueTask<RateLimitLease> WaitAsync(long bytes, CancellationToken cancellationToken)
     {
-        using var givingUp = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var queueCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var queuedAt = _time.GetTimestamp();
-        var waiting = AcquireAsync(bytes, givingUp.Token);
+        var waiting = AcquireAsync(bytes, queueCancellation.Token);
         ProblemException? rejection = null;
         while (!waiting.IsCompleted && rejection is null)
         {
-            await ((Task)waiting).WaitAsync(Patience, _time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)waiting).WaitAsync(RejectionCheckInterval, _time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rejection = waiting.IsCompleted ? null : FindRejection(queuedAt);
         }
 
@@ -122,7 +122,7 @@ internal sealed class MemoryBudget : IDisposable
             return await waiting;
 
         // The memory can become available before the cancellation takes effect. The request then proceeds.
-        await givingUp.CancelAsync();
+        await queueCancellation.CancelAsync();
         await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (waiting.IsCanceled && !cancellationToken.IsCancellationRequested)
             throw rejection;
@@ -131,7 +131,7 @@ internal sealed class MemoryBudget : IDisposable
 
     private ProblemException? FindRejection(long queuedAt)
     {
-        if (Volatile.Read(ref _keptForRedis) > 0)
+        if (Volatile.Read(ref _awaitingRedis) > 0)
             return ProblemException.NotSent();
         return _time.GetElapsedTime(queuedAt) >= MaxQueueTime ? CreateExhaustedException() : null;
     }
@@ -162,11 +162,11 @@ internal sealed class MemoryBudget : IDisposable
 
     private async Task ReleaseAsync(RateLimitLease lease, MeteredCalls calls)
     {
-        var releasing = calls.ReleaseWhenAnsweredAsync(lease);
+        var releasing = calls.ReleaseAfterRepliesAsync(lease);
         if (releasing.IsCompleted)
             return;
-        Interlocked.Increment(ref _keptForRedis);
+        Interlocked.Increment(ref _awaitingRedis);
         await releasing;
-        Interlocked.Decrement(ref _keptForRedis);
+        Interlocked.Decrement(ref _awaitingRedis);
     }
 }

@@ -7,23 +7,23 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>Represents a stored value: UTF-8 JSON that is written to responses unchanged.</summary>
-[JsonConverter(typeof(AsItIs))]
+[JsonConverter(typeof(RawJsonConverter))]
 internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
 {
-    private const int MostLevels = 64;
+    private const int MaxDepth = 64;
 
-    private static readonly JsonDocumentOptions Unique = new() { AllowDuplicateProperties = false, MaxDepth = MostLevels };
+    private static readonly JsonDocumentOptions NoDuplicates = new() { AllowDuplicateProperties = false, MaxDepth = MaxDepth };
 
     /// <summary>Validates a complete request body and returns it without copying.</summary>
     /// <exception cref="ProblemException">The body isn't valid JSON, or some clients couldn't parse it.</exception>
-    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> body)
+    public static ReadOnlyMemory<byte> Validate(ReadOnlyMemory<byte> body)
     {
-        if (JsonSyntax.FindMistake(body.Span) is { } syntax)
-            throw ProblemException.BadRequest($"The body is {syntax}.");
+        if (JsonSyntax.FindMistake(body.Span) is { } syntaxError)
+            throw ProblemException.BadRequest($"The body is {syntaxError}.");
         ThrowIfUnreadable(body.Span, "The value");
         try
         {
-            using var whole = JsonDocument.Parse(body, Unique);
+            using var document = JsonDocument.Parse(body, NoDuplicates);
         }
         catch (JsonException)
         {
@@ -35,18 +35,18 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
 
     /// <summary>Validates and copies a part of a request body.</summary>
     /// <param name="value">The value.</param>
-    /// <param name="where">The location of the value in the body, for error messages.</param>
+    /// <param name="location">The location of the value in the body, for error messages.</param>
     /// <exception cref="ProblemException">Some clients couldn't parse the value.</exception>
-    public static ReadOnlyMemory<byte> Of(JsonElement value, string where)
+    public static ReadOnlyMemory<byte> Validate(JsonElement value, string location)
     {
         var raw = JsonMarshal.GetRawUtf8Value(value);
-        ThrowIfUnreadable(raw, where);
+        ThrowIfUnreadable(raw, location);
         return raw.ToArray();
     }
 
-    private static void ThrowIfUnreadable(ReadOnlySpan<byte> json, string where)
+    private static void ThrowIfUnreadable(ReadOnlySpan<byte> json, string location)
     {
-        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MostLevels });
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
         try
         {
             while (reader.Read())
@@ -55,13 +55,13 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
                     reader.GetString();
             }
         }
-        catch (Exception unreadable) when (unreadable is JsonException or InvalidOperationException)
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
         {
-            throw ProblemException.BadRequest($"{where} is nested deeper than {MostLevels} levels, or contains a string with half of a surrogate pair.");
+            throw ProblemException.BadRequest($"{location} is nested deeper than {MaxDepth} levels, or contains a string with half of a surrogate pair.");
         }
     }
 
-    internal sealed class AsItIs : JsonConverter<StoredJson>
+    internal sealed class RawJsonConverter : JsonConverter<StoredJson>
     {
         public override StoredJson Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             throw new NotSupportedException("StoredJson can only be serialized. Request values are read as raw bytes.");

@@ -18,8 +18,8 @@ internal sealed record ChangePageAnswer(IReadOnlyList<ChangeAnswer> Changes, str
 /// <param name="Entry">The new value, or null if it was deleted or has expired.</param>
 internal sealed record ChangeAnswer(string Id, string Key, long Revision, ValueAnswer? Entry)
 {
-    public static ChangeAnswer Of(StoredChange change) =>
-        new(ChangeId.Of(change.Position), change.Key, change.Position.Revision, change.Entry is null ? null : ValueAnswer.Of(change.Entry));
+    public static ChangeAnswer From(StoredChange change) =>
+        new(ChangeId.Format(change.Position), change.Key, change.Position.Revision, change.Entry is null ? null : ValueAnswer.From(change.Entry));
 }
 
 /// <summary>The data of the <c>compacted</c> event.</summary>

@@ -13,11 +13,11 @@ namespace RedisLocking.Server.Changes;
 internal static class ChangeEndpoints
 {
     /// <summary>The maximum size of a page. A page is closed after about 1 MB, and its last value can add another 1 MB.</summary>
-    public const int MostBytes = 2 * StoreLimits.MaxValueBytes;
+    public const int MaxPageBytes = 2 * StoreLimits.MaxValueBytes;
 
     private const string LastEventId = "Last-Event-ID";
 
-    private const string Allowed = "a JSON object, optionally with maxAge and maxAgeOfDeleted as strings such as \"24h\" and maxVersions as an integer";
+    private const string ExpectedBody = "a JSON object, optionally with maxAge and maxAgeOfDeleted as strings such as \"24h\" and maxVersions as an integer";
 
     public static void MapChanges(this IEndpointRouteBuilder api)
     {
@@ -30,31 +30,31 @@ internal static class ChangeEndpoints
                 + "If it falls behind the retained history, it closes with the `compacted` event.")
             .WithMetadata(new RequestHeader(LastEventId, "The ID of the last received event. Browsers send it when they reconnect."))
             .Produces<ChangePageAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
         routes.MapPut("/changes", EnableAsync).WithName("keepHistory").RequireAuthorization(Scopes.Admin).RequireUnrestrictedKey()
             .WithSummary("Enables the change history, or changes its limits.").Accepts<HistoryBody>(isOptional: true, "application/json")
             .Produces(StatusCodes.Status204NoContent)
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
                 StatusCodes.Status507InsufficientStorage);
         routes.MapDelete("/changes", RemoveAsync).WithName("removeHistory").RequireAuthorization(Scopes.Admin).RequireUnrestrictedKey()
             .WithMetadata(new QueryNames("before"))
             .WithSummary("Removes the history before a revision, or disables the history.").Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
     }
 
     private static async Task<IResult> FindAsync(
-        HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, ChangeStream stream, BodyMemory memory, string? after = null,
+        HttpContext context, [AsParameters] KeyRangeQuery values, IVersionedStore store, ChangeStream stream, BodyMemory memory, string? after = null,
         long? last = null, int size = 100)
     {
         if (size is < 1 or > StoreLimits.MaxOperations)
             throw ProblemException.BadRequest($"size must be from 1 to {StoreLimits.MaxOperations}; it is {size}.");
         if (last is < 0 or > StoreLimits.MaxNumber)
             throw ProblemException.BadRequest("last must be a revision.");
-        var range = values.For(context.User);
+        var range = values.ToKeyRange(context.User);
         context.Response.Headers.Vary = "Accept";
-        var position = PositionOf(context, after);
-        if (ServerSentEvents.IsWanted(context.Request))
+        var position = ReadPosition(context, after);
+        if (ServerSentEvents.IsRequested(context.Request))
         {
             if (last is not null)
                 throw ProblemException.BadRequest("last is only for pages, because an event stream has no last revision.");
@@ -64,37 +64,37 @@ internal static class ChangeEndpoints
         if (position is null)
             throw ProblemException.BadRequest("after is missing. Specify the ID of the last change that you received, or a revision.");
 
-        await memory.EnterAnswerAsync(context, MostBytes);
-        var page = await HistoryProblems.ReadAsync(
+        await memory.ReserveResponseAsync(context, MaxPageBytes);
+        var page = await HistoryProblems.RunAsync(
             () => ((IRangeHistory)store.History).ReadRangeChangesAsync(range, position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
-        var reached = ChangeId.Of(page.Position!.Value);
+        var endPosition = ChangeId.Format(page.Position!.Value);
         return TypedResults.Ok(new ChangePageAnswer(
-            [.. page.Changes.Where(change => context.User.MayUseValue(change.Key)).Select(ChangeAnswer.Of)],
-            page.HasMore ? reached : null,
-            reached));
+            [.. page.Changes.Where(change => context.User.CanAccessValue(change.Key)).Select(ChangeAnswer.From)],
+            page.HasMore ? endPosition : null,
+            endPosition));
     }
 
     private static async Task<IResult> EnableAsync(HttpContext context, IVersionedStore store)
     {
-        var body = await JsonRequestBody.ReadAsync(context, ChangesJson.Default.HistoryBody, Allowed) ?? new HistoryBody();
+        var body = await JsonRequestBody.ReadAsync(context, ChangesJson.Default.HistoryBody, ExpectedBody) ?? new HistoryBody();
         try
         {
             await store.History.EnableAsync(body.ToLimits(), context.RequestAborted);
             return TypedResults.NoContent();
         }
-        catch (ArgumentException apart)
+        catch (ArgumentException exception)
         {
             // In Redis Cluster, the history requires a store with a partition.
-            throw ProblemException.BadRequest(apart);
+            throw ProblemException.BadRequest(exception);
         }
     }
 
     private static async Task<IResult> RemoveAsync(HttpContext context, IVersionedStore store, string? before = null)
     {
         if (before == "end")
-            await HistoryProblems.ReadAsync(async () => await DisableAsync(store, context.RequestAborted));
+            await HistoryProblems.RunAsync(async () => await DisableAsync(store, context.RequestAborted));
         else if (long.TryParse(before, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) && revision <= StoreLimits.MaxNumber)
-            await HistoryProblems.ReadAsync(async () => await CompactAsync(store, revision, context.RequestAborted));
+            await HistoryProblems.RunAsync(async () => await CompactAsync(store, revision, context.RequestAborted));
         else
             throw ProblemException.BadRequest("before must be the oldest revision that remains readable, or \"end\" to disable the history.");
         return TypedResults.NoContent();
@@ -113,9 +113,9 @@ internal static class ChangeEndpoints
     }
 
     // The header takes precedence, because a browser that reconnects sends it together with the original query.
-    private static ChangePosition? PositionOf(HttpContext context, string? after) => context.Request.Headers[LastEventId].ToString() switch
+    private static ChangePosition? ReadPosition(HttpContext context, string? after) => context.Request.Headers[LastEventId].ToString() switch
     {
-        { Length: > 0 } id => ChangeId.Read(id, LastEventId),
-        _ => after is null ? null : ChangeId.Read(after, "after"),
+        { Length: > 0 } id => ChangeId.Parse(id, LastEventId),
+        _ => after is null ? null : ChangeId.Parse(after, "after"),
     };
 }

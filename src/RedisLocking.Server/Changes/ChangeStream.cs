@@ -22,34 +22,34 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             return waiting.Reject(context);
         try
         {
-            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
             var history = (IRangeHistory)store.History;
-            var first = after ?? await NowAsync(leaving.Token);
+            var start = after ?? await GetCurrentPositionAsync(cancellation.Token);
 
             // Probe the history before the response starts, so that an error can still be returned as a status code. This reads no later revisions.
-            await HistoryProblems.ReadAsync(() => history.ReadRangeChangesAsync(range, first, first.Revision, limit: 1, leaving.Token));
-            var pages = new MeteredWatch(context, history, range, memory, time).WatchAsync(first, leaving.Token);
+            await HistoryProblems.RunAsync(() => history.ReadRangeChangesAsync(range, start, start.Revision, limit: 1, cancellation.Token));
+            var pages = new MeteredWatch(context, history, range, memory, time).WatchAsync(start, cancellation.Token);
             await ServerSentEvents.SendAsync(
-                context.Response, MessagesAsync(pages, first, context.User.MayUseValue, leaving.Token), time, leaving.Token);
+                context.Response, CreateMessagesAsync(pages, start, context.User.CanAccessValue, cancellation.Token), time, cancellation.Token);
         }
-        catch (Exception ended) when (context.Response.HasStarted && ended is StoreUnavailableException or InvalidOperationException)
+        catch (Exception exception) when (context.Response.HasStarted && exception is StoreUnavailableException or InvalidOperationException)
         {
             // The response has started, so the client receives the error only when it reconnects.
-            logger.WatchEnded(ended.Message);
+            logger.ChangeStreamClosed(exception.Message);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            return ServiceProblems.Stopping(context);
+            return ServiceProblems.ShuttingDown(context);
         }
 
         return TypedResults.Empty;
     }
 
-    private static async IAsyncEnumerable<byte[]> MessagesAsync(
-        IAsyncEnumerable<ChangePage> pages, ChangePosition first, Func<string, bool> isAllowed, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<byte[]> CreateMessagesAsync(
+        IAsyncEnumerable<ChangePage> pages, ChangePosition start, Func<string, bool> isAllowed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         // Send the position first, so that a client that disconnects before the first event also resumes from here.
-        yield return ServerSentEvents.Position(ChangeId.Of(first));
+        yield return ServerSentEvents.FormatId(ChangeId.Format(start));
         await using var watch = pages.GetAsyncEnumerator(cancellationToken);
         HistoryCompactedException? compacted = null;
         while (await HasNextAsync())
@@ -58,16 +58,16 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             foreach (var change in page.Changes.Where(change => isAllowed(change.Key)))
             {
                 var type = change.Entry is null ? "delete" : "put";
-                yield return ServerSentEvents.Message(type, ChangeAnswer.Of(change), ChangesJson.Default.ChangeAnswer, ChangeId.Of(change.Position));
+                yield return ServerSentEvents.FormatEvent(type, ChangeAnswer.From(change), ChangesJson.Default.ChangeAnswer, ChangeId.Format(change.Position));
             }
 
             // Advance the client's position. If its values rarely change, it would otherwise reconnect with a position that was compacted.
             if (page.Changes is not [.., var last] || !isAllowed(last.Key))
-                yield return ServerSentEvents.Position(ChangeId.Of(page.Position!.Value));
+                yield return ServerSentEvents.FormatId(ChangeId.Format(page.Position!.Value));
         }
 
         if (compacted is not null)
-            yield return ServerSentEvents.Message("compacted", new CompactedAnswer(compacted.OldestRevision), ChangesJson.Default.CompactedAnswer);
+            yield return ServerSentEvents.FormatEvent("compacted", new CompactedAnswer(compacted.OldestRevision), ChangesJson.Default.CompactedAnswer);
 
         async ValueTask<bool> HasNextAsync()
         {
@@ -75,15 +75,15 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             {
                 return await watch.MoveNextAsync();
             }
-            catch (HistoryCompactedException missed)
+            catch (HistoryCompactedException exception)
             {
-                compacted = missed;
+                compacted = exception;
                 return false;
             }
         }
     }
 
-    private async Task<ChangePosition> NowAsync(CancellationToken cancellationToken)
+    private async Task<ChangePosition> GetCurrentPositionAsync(CancellationToken cancellationToken)
     {
         // Any read returns the current revision, so the key is arbitrary.
         var reply = await store.ExecuteAsync(new TransactionRequest([], [Operation.Get("now")], []), cancellationToken);

@@ -25,8 +25,8 @@ internal sealed record HistoryBody
         {
             return new HistoryLimits
             {
-                MaxAge = AgeOf(MaxAge, "maxAge"),
-                MaxAgeOfDeleted = AgeOf(MaxAgeOfDeleted, "maxAgeOfDeleted"),
+                MaxAge = ParseAge(MaxAge, "maxAge"),
+                MaxAgeOfDeleted = ParseAge(MaxAgeOfDeleted, "maxAgeOfDeleted"),
                 MaxVersions = MaxVersions,
             };
         }
@@ -36,7 +36,7 @@ internal sealed record HistoryBody
         }
     }
 
-    private static TimeSpan? AgeOf(string? text, string name)
+    private static TimeSpan? ParseAge(string? text, string name)
     {
         if (text is null)
             return null;

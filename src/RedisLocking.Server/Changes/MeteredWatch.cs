@@ -8,11 +8,11 @@ namespace RedisLocking.Server.Changes;
 internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, KeyRange range, BodyMemory memory, TimeProvider time)
 {
     // A page that waits for a reservation is already in memory. Clients that receive the same page share it, so a short wait costs little.
-    private static readonly TimeSpan LongestWaitWithPage = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWaitWithPage = TimeSpan.FromSeconds(1);
 
     public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        MemoryReservation? taken = null;
+        MemoryReservation? reservation = null;
         try
         {
             while (true)
@@ -20,37 +20,37 @@ internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, K
                 await foreach (var page in history.WatchRangeAsync(range, after, cancellationToken))
                 {
                     var bytes = page.Changes.Sum(change => change.Key.Length + (change.Entry?.Value.Length ?? 0));
-                    if (bytes > BodyMemory.Small)
+                    if (bytes > BodyMemory.SmallBodySize)
                     {
-                        taken ??= await TryEnterAsync(bytes, cancellationToken);
-                        if (taken is null)
+                        reservation ??= await TryReserveAsync(bytes, cancellationToken);
+                        if (reservation is null)
                             break;
                     }
 
                     after = page.Position!.Value;
-                    taken?.StartTransfer();
+                    reservation?.StartTransfer();
                     yield return page;
-                    taken?.Dispose();
-                    taken = null;
+                    reservation?.Dispose();
+                    reservation = null;
                 }
 
                 // Drop the page while waiting for memory, and then read it again.
-                taken = await memory.EnterMessageAsync(context, ChangeEndpoints.MostBytes, cancellationToken);
+                reservation = await memory.ReserveMessageAsync(context, ChangeEndpoints.MaxPageBytes, cancellationToken);
             }
         }
         finally
         {
-            taken?.Dispose();
+            reservation?.Dispose();
         }
     }
 
-    private async Task<MemoryReservation?> TryEnterAsync(int bytes, CancellationToken cancellationToken)
+    private async Task<MemoryReservation?> TryReserveAsync(int bytes, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(LongestWaitWithPage, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var timeout = new CancellationTokenSource(MaxWaitWithPage, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            return await memory.EnterMessageAsync(context, bytes, either.Token);
+            return await memory.ReserveMessageAsync(context, bytes, linked.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -7,27 +7,27 @@ namespace RedisLocking.Server.Contention;
 /// <summary>Maps <c>/v1/contention</c>, which reports the locks that callers wait for.</summary>
 internal static class ContentionEndpoints
 {
-    private const int MostContended = 50;
+    private const int MaxLocks = 50;
 
-    public static void MapContention(this IEndpointRouteBuilder routes) => routes.MapGet("/contention", WorstAsync).WithName("getContention")
+    public static void MapContention(this IEndpointRouteBuilder routes) => routes.MapGet("/contention", GetContentionAsync).WithName("getContention")
         .WithTags("Operators").RequireAuthorization(Scopes.Read).WithSummary("Returns the locks with the longest waits.").Produces<ContentionAnswer>()
-        .Problems();
+        .ProducesProblems();
 
-    private static async Task<IResult> WorstAsync(
+    private static async Task<IResult> GetContentionAsync(
         HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)
     {
-        await survey.FreshenAsync(context.RequestAborted);
-        var waiters = index.WaitedFor;
-        bool Includes(string name) => (prefix is null || name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.MayUse(name);
+        await survey.RefreshAsync(context.RequestAborted);
+        var waiters = index.WaiterCounts;
+        bool Includes(string name) => (prefix is null || name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.CanAccess(name);
 
         // Locks with current waiters come first, even if none of these waits has completed yet.
-        var (since, worst) = contention.Worst(MostContended, Includes);
-        var now = waiters.Where(pair => Includes(pair.Key)).OrderByDescending(pair => pair.Value).Take(MostContended)
+        var (since, mostContended) = contention.GetMostContended(MaxLocks, Includes);
+        var withWaiters = waiters.Where(pair => Includes(pair.Key)).OrderByDescending(pair => pair.Value).Take(MaxLocks)
             .Select(
                 pair =>
-                    worst.FirstOrDefault(one => one.Name == pair.Key) ?? new Contended(pair.Key, Grants: 0, Refusals: 0, P50: 0, P99: 0));
-        var locks = now.Union(worst).Take(MostContended)
-            .Select(one => new ContendedAnswer(one.Name, one.Grants, one.Refusals, one.P50, one.P99, waiters.GetValueOrDefault(one.Name)));
+                    mostContended.FirstOrDefault(entry => entry.Name == pair.Key) ?? new LockContention(pair.Key, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0));
+        var locks = withWaiters.Union(mostContended).Take(MaxLocks)
+            .Select(entry => new ContendedAnswer(entry.Name, entry.Acquisitions, entry.Rejections, entry.P50, entry.P99, waiters.GetValueOrDefault(entry.Name)));
         return TypedResults.Ok(new ContentionAnswer(since, [.. locks]));
     }
 }

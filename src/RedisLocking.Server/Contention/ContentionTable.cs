@@ -6,47 +6,47 @@ namespace RedisLocking.Server.Contention;
 internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 {
     /// <summary>The maximum number of locks that are tracked in one period. Additional locks are ignored.</summary>
-    public const int MostLocks = 10_000;
+    public const int MaxLocks = 10_000;
 
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
-    private Dictionary<string, Counts> _before = [];
-    private Dictionary<string, Counts> _now = new(StringComparer.Ordinal);
-    private DateTimeOffset _beforeBegan = time.GetUtcNow();
-    private DateTimeOffset _nowBegan = time.GetUtcNow();
+    private Dictionary<string, Counts> _previous = [];
+    private Dictionary<string, Counts> _current = new(StringComparer.Ordinal);
+    private DateTimeOffset _previousStart = time.GetUtcNow();
+    private DateTimeOffset _currentStart = time.GetUtcNow();
 
-    public void Observe(LockEvent one)
+    public void Observe(LockEvent lockEvent)
     {
-        var isGrant = one.Type is LockEventType.Granted or LockEventType.HandedOff;
-        var isAcquireResult = isGrant || one.Type is LockEventType.Refused;
-        if (one.Waited is not { } waited || !isAcquireResult)
+        var isAcquired = lockEvent.Type is LockEventType.Granted or LockEventType.HandedOff;
+        var isAcquireResult = isAcquired || lockEvent.Type is LockEventType.Refused;
+        if (lockEvent.Waited is not { } waited || !isAcquireResult)
             return;
         lock (_gate)
         {
-            TurnOver();
-            if (!_now.TryGetValue(one.Name, out var counts))
+            Rotate_NeedsLock();
+            if (!_current.TryGetValue(lockEvent.Name, out var counts))
             {
-                if (_now.Count >= MostLocks)
+                if (_current.Count >= MaxLocks)
                     return;
                 counts = new Counts();
-                _now.Add(one.Name, counts);
+                _current.Add(lockEvent.Name, counts);
             }
 
-            counts.Add(isGrant, waited);
+            counts.Add(isAcquired, waited);
         }
     }
 
     /// <summary>Returns the locks with waits or failed acquisitions, ordered by descending total wait.</summary>
-    /// <param name="most">The maximum number of locks to return.</param>
+    /// <param name="maxCount">The maximum number of locks to return.</param>
     /// <param name="includes">Selects locks by name.</param>
-    public (DateTimeOffset Since, IReadOnlyList<Contended> Locks) Worst(int most, Func<string, bool> includes)
+    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks) GetMostContended(int maxCount, Func<string, bool> includes)
     {
         lock (_gate)
         {
-            TurnOver();
+            Rotate_NeedsLock();
             var all = new Dictionary<string, Counts>(StringComparer.Ordinal);
-            foreach (var (name, counts) in _before.Concat(_now).Where(pair => includes(pair.Key)))
+            foreach (var (name, counts) in _previous.Concat(_current).Where(pair => includes(pair.Key)))
             {
                 if (!all.TryGetValue(name, out var sum))
                 {
@@ -58,52 +58,52 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
             }
 
             var locks = all
-                .Where(pair => pair.Value.Waited > 0 || pair.Value.Refusals > 0)
-                .OrderByDescending(pair => pair.Value.Waited).ThenByDescending(pair => pair.Value.Refusals).ThenBy(pair => pair.Key, StringComparer.Ordinal)
-                .Take(most)
-                .Select(pair => new Contended(
-                    pair.Key, pair.Value.Grants, pair.Value.Refusals, pair.Value.Waits.Quantile(0.5), pair.Value.Waits.Quantile(0.99)));
-            return (_beforeBegan, [.. locks]);
+                .Where(pair => pair.Value.Waited > 0 || pair.Value.Rejections > 0)
+                .OrderByDescending(pair => pair.Value.Waited).ThenByDescending(pair => pair.Value.Rejections).ThenBy(pair => pair.Key, StringComparer.Ordinal)
+                .Take(maxCount)
+                .Select(pair => new LockContention(
+                    pair.Key, pair.Value.Acquisitions, pair.Value.Rejections, pair.Value.Waits.Quantile(0.5), pair.Value.Waits.Quantile(0.99)));
+            return (_previousStart, [.. locks]);
         }
     }
 
-    private void TurnOver()
+    private void Rotate_NeedsLock()
     {
         var now = time.GetUtcNow();
-        if (now - _nowBegan < Period)
+        if (now - _currentStart < Period)
             return;
-        var isOld = now - _nowBegan >= 2 * Period;
-        _before = isOld ? [] : _now;
-        _beforeBegan = isOld ? now : _nowBegan;
-        _now = new(StringComparer.Ordinal);
-        _nowBegan = now;
+        var isCurrentStale = now - _currentStart >= 2 * Period;
+        _previous = isCurrentStale ? [] : _current;
+        _previousStart = isCurrentStale ? now : _currentStart;
+        _current = new(StringComparer.Ordinal);
+        _currentStart = now;
     }
 
     private sealed class Counts
     {
-        public int Grants { get; private set; }
+        public int Acquisitions { get; private set; }
 
-        public int Refusals { get; private set; }
+        public int Rejections { get; private set; }
 
         /// <summary>Gets the total wait of all requests, in seconds.</summary>
         public double Waited { get; private set; }
 
         public WaitHistogram Waits { get; } = new();
 
-        public void Add(bool isGrant, double waited)
+        public void Add(bool isAcquired, double waited)
         {
-            if (isGrant)
-                Grants++;
+            if (isAcquired)
+                Acquisitions++;
             else
-                Refusals++;
+                Rejections++;
             Waited += waited;
             Waits.Add(waited);
         }
 
         public void Add(Counts other)
         {
-            Grants += other.Grants;
-            Refusals += other.Refusals;
+            Acquisitions += other.Acquisitions;
+            Rejections += other.Rejections;
             Waited += other.Waited;
             Waits.Add(other.Waits);
         }
@@ -111,4 +111,4 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 }
 
 /// <summary>Represents the wait statistics of one lock.</summary>
-internal sealed record Contended(string Name, int Grants, int Refusals, double P50, double P99);
+internal sealed record LockContention(string Name, int Acquisitions, int Rejections, double P50, double P99);

@@ -6,35 +6,35 @@ namespace RedisLocking.Server.Contention;
 /// </summary>
 internal sealed class WaitHistogram
 {
-    private const double Smallest = 0.0001;
-    private const int Buckets = 48;
+    private const double FirstBucketSeconds = 0.0001;
+    private const int BucketCount = 48;
 
-    private readonly int[] _counts = new int[Buckets];
+    private readonly int[] _counts = new int[BucketCount];
     private int _count;
 
     public void Add(double seconds)
     {
-        var bucket = seconds <= Smallest ? 0 : (int)Math.Ceiling(2 * Math.Log2(seconds / Smallest));
-        _counts[Math.Min(bucket, Buckets - 1)]++;
+        var bucket = seconds <= FirstBucketSeconds ? 0 : (int)Math.Ceiling(2 * Math.Log2(seconds / FirstBucketSeconds));
+        _counts[Math.Min(bucket, BucketCount - 1)]++;
         _count++;
     }
 
     public void Add(WaitHistogram other)
     {
-        for (var bucket = 0; bucket < Buckets; bucket++)
+        for (var bucket = 0; bucket < BucketCount; bucket++)
             _counts[bucket] += other._counts[bucket];
         _count += other._count;
     }
 
     /// <summary>Returns the duration, in seconds, that the given fraction of all durations doesn't exceed. Returns 0 if there are none.</summary>
-    public double Quantile(double part)
+    public double Quantile(double fraction)
     {
-        var left = (int)Math.Ceiling(part * _count);
-        for (var bucket = 0; bucket < Buckets && _count > 0; bucket++)
+        var remaining = (int)Math.Ceiling(fraction * _count);
+        for (var bucket = 0; bucket < BucketCount && _count > 0; bucket++)
         {
-            left -= _counts[bucket];
-            if (left <= 0)
-                return bucket == 0 ? 0 : Smallest * Math.Pow(2, bucket / 2.0);
+            remaining -= _counts[bucket];
+            if (remaining <= 0)
+                return bucket == 0 ? 0 : FirstBucketSeconds * Math.Pow(2, bucket / 2.0);
         }
 
         return 0;

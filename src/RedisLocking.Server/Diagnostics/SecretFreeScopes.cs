@@ -17,8 +17,8 @@ internal sealed class SecretFreeScopes : IExternalScopeProvider
     }
 
     public IDisposable Push(object? state) => _scopes.Push(
-        state is IReadOnlyList<KeyValuePair<string, object?>> values && values.Any(value => SecretPath.Find(value.Value as string) is not null)
-            ? new Scope([.. values.Select(value => KeyValuePair.Create(value.Key, SecretPath.Find(value.Value as string) ?? value.Value))])
+        state is IReadOnlyList<KeyValuePair<string, object?>> values && values.Any(value => SecretPath.TryRedact(value.Value as string) is not null)
+            ? new Scope([.. values.Select(value => KeyValuePair.Create(value.Key, SecretPath.TryRedact(value.Value as string) ?? value.Value))])
             : state);
 
     private sealed class Scope(KeyValuePair<string, object?>[] values) : IReadOnlyList<KeyValuePair<string, object?>>

@@ -4,13 +4,13 @@ namespace RedisLocking.Server.Diagnostics;
 internal static class SecretPath
 {
     // The API version is omitted, because a path that matches no route can also contain a handle.
-    private const string Leases = "/leases/";
+    private const string LeasesSegment = "/leases/";
 
     /// <summary>Returns the path with an asterisk in place of the handle, or null if the path contains no handle.</summary>
-    public static string? Find(string? path)
+    public static string? TryRedact(string? path)
     {
         // Routes are case-insensitive.
-        var index = path?.IndexOf(Leases, StringComparison.OrdinalIgnoreCase) ?? -1;
-        return index < 0 ? null : path![..(index + Leases.Length)] + "*";
+        var index = path?.IndexOf(LeasesSegment, StringComparison.OrdinalIgnoreCase) ?? -1;
+        return index < 0 ? null : path![..(index + LeasesSegment.Length)] + "*";
     }
 }

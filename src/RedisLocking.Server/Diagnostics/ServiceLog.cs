@@ -11,13 +11,13 @@ internal static partial class ServiceLog
     [LoggerMessage(2, LogLevel.Warning,
         "The service allows anonymous access. Any client that can reach it can acquire and force-release locks.",
         EventName = "IsOpen")]
-    public static partial void IsOpen(this ILogger logger);
+    public static partial void AnonymousAccessAllowed(this ILogger logger);
 
     [LoggerMessage(3, LogLevel.Information, "The API keys were reloaded. {Count} are accepted.")]
     public static partial void ApiKeysRead(this ILogger logger, int count);
 
     [LoggerMessage(4, LogLevel.Error, "The new API keys are invalid, so the previous keys remain in use. {Mistake}", EventName = "ApiKeysWrong")]
-    public static partial void ApiKeysWrong(this ILogger logger, string mistake);
+    public static partial void ApiKeysInvalid(this ILogger logger, string mistake);
 
     [LoggerMessage(5, LogLevel.Warning, "A request failed with status code 503. {Reason}")]
     public static partial void StoreUnavailable(this ILogger logger, string reason);
@@ -29,21 +29,21 @@ internal static partial class ServiceLog
     public static partial void Forced(this ILogger logger, string client, LockName name, int holders);
 
     [LoggerMessage(8, LogLevel.Warning, "Failed to exchange events with other service instances: {Reason}", EventName = "NoticesFailed")]
-    public static partial void NoticesFailed(this ILogger logger, string reason);
+    public static partial void EventExchangeFailed(this ILogger logger, string reason);
 
     [LoggerMessage(9, LogLevel.Warning, "Failed to poll the locks for events: {Reason}", EventName = "PatrolFailed")]
-    public static partial void PatrolFailed(this ILogger logger, string reason);
+    public static partial void PollFailed(this ILogger logger, string reason);
 
     [LoggerMessage(10, LogLevel.Warning,
         "More than {Most} locks are held, so only operations through this service are reported as events.",
         EventName = "TooManyToPatrol")]
-    public static partial void TooManyToPatrol(this ILogger logger, int most);
+    public static partial void TooManyLocksToPoll(this ILogger logger, int most);
 
     [LoggerMessage(11, LogLevel.Information, "A leader stream was closed: {Reason}", EventName = "ObservingEnded")]
-    public static partial void ObservingEnded(this ILogger logger, string reason);
+    public static partial void LeaderStreamClosed(this ILogger logger, string reason);
 
     [LoggerMessage(12, LogLevel.Warning, "{Doubt}", EventName = "ApiKeysDoubtful")]
-    public static partial void ApiKeysDoubtful(this ILogger logger, string doubt);
+    public static partial void ApiKeyWarning(this ILogger logger, string doubt);
 
     [LoggerMessage(13, LogLevel.Warning, "The setting {Name} is unknown and has no effect.")]
     public static partial void UnknownSetting(this ILogger logger, string name);
@@ -56,33 +56,33 @@ internal static partial class ServiceLog
     [LoggerMessage(15, LogLevel.Warning,
         "The name of lock '{Name}' contains {Oddity}. The name without them refers to a different lock.",
         EventName = "OddName")]
-    public static partial void OddName(this ILogger logger, LockName name, string oddity);
+    public static partial void SuspiciousName(this ILogger logger, LockName name, string oddity);
 
     [LoggerMessage(16, LogLevel.Warning, "The locks '{Name}' and '{Other}' are both in use. They're different locks, because names are compared byte by byte.")]
     public static partial void SimilarNames(this ILogger logger, LockName name, LockName other);
 
     [LoggerMessage(17, LogLevel.Information, "A change stream was closed: {Reason}", EventName = "WatchEnded")]
-    public static partial void WatchEnded(this ILogger logger, string reason);
+    public static partial void ChangeStreamClosed(this ILogger logger, string reason);
 
     [LoggerMessage(18, LogLevel.Warning, "{Warning}", EventName = "NoReserve")]
-    public static partial void NoReserve(this ILogger logger, string warning);
+    public static partial void MemoryLimitIneffective(this ILogger logger, string warning);
 
     [LoggerMessage(19, LogLevel.Warning, "A request was rejected because Redis is out of memory. {Reason}")]
     public static partial void StoreFull(this ILogger logger, string reason);
 
     [LoggerMessage(20, LogLevel.Warning, "{What} failed and is retried until Redis responds.", EventName = "CleanupRepeated")]
-    public static partial void CleanupRepeated(this ILogger logger, string what);
+    public static partial void CleanupRetrying(this ILogger logger, string what);
 
     [LoggerMessage(21, LogLevel.Information, "{What} has completed.")]
     public static partial void CleanupDone(this ILogger logger, string what);
 
     [LoggerMessage(22, LogLevel.Warning, "{What} was abandoned. The remaining data in Redis expires automatically.", EventName = "CleanupGivenUp")]
-    public static partial void CleanupGivenUp(this ILogger logger, string what);
+    public static partial void CleanupAbandoned(this ILogger logger, string what);
 
     [LoggerMessage(23, LogLevel.Warning,
         "The service is shutting down with {Count} releases or removals that haven't reached Redis. The remaining data expires automatically.",
         EventName = "CleanupsLeft")]
-    public static partial void CleanupsLeft(this ILogger logger, int count);
+    public static partial void CleanupsPending(this ILogger logger, int count);
 
     [LoggerMessage(24, LogLevel.Warning,
         "{Client} sent a {Method} request with a body to a route that ignores it. The response includes a notice. "

@@ -27,27 +27,27 @@ internal sealed record CampaignRequest
 
     /// <summary>Validates the request, and converts it to acquire parameters.</summary>
     /// <exception cref="ProblemException">A property of the request is invalid.</exception>
-    public AcquireTerms Terms(TimeSpan maxWait)
+    public AcquireParameters ToTerms(TimeSpan maxWait)
     {
         var request = new AcquireRequest { Ttl = Ttl, Wait = Wait, Owner = Owner };
-        return AcquireTerms.Of(request, maxWait) with { Form = Events.LockForm.Election, Value = Checked(Value) };
+        return AcquireParameters.From(request, maxWait) with { Form = Events.LockForm.Election, Value = ValidateValue(Value) };
     }
 
     /// <summary>Validates a leader's value and returns it.</summary>
     /// <exception cref="ProblemException">The value is invalid.</exception>
-    public static string Checked(string? value)
+    public static string ValidateValue(string? value)
     {
         try
         {
-            return LeaderValue.Checked(value!);
+            return LeaderValue.Validate(value!);
         }
         catch (ArgumentNullException)
         {
             throw ProblemException.BadRequest("value must be a string.");
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException exception)
         {
-            throw ProblemException.BadRequest(mistake);
+            throw ProblemException.BadRequest(exception);
         }
     }
 }

@@ -28,54 +28,54 @@ internal static class ElectionEndpoints
         routes.MapPost("/elections/{**name}", CampaignAsync).WithName("campaign").RequireAuthorization(Scopes.Lock)
             .WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Campaigns for the leadership, and returns the handle of its lease.")
-            .WithDescription(Acquiring.Description)
-            .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
+            .WithDescription(AcquireHandler.Description)
+            .WithMetadata(AcquireHandler.KeyHeader, AcquireHandler.Location)
             .Accepts<CampaignRequest>("application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
                 StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
         routes.MapGet("/elections/{**name}", FindAsync).WithName("getLeader").RequireAuthorization(Scopes.Read)
             .WithSummary("Returns the leader. With Accept: text/event-stream, also sends each change as a `leader` or `nobody` server-sent event.")
             .Produces<LeaderAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
         routes.MapPut("/leases/{lease}/value", ProclaimAsync).WithName("proclaimValue").RequireAuthorization(Scopes.Lock)
             .WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Changes the value of a leader. It does not renew the lease.")
             .Accepts<ProclaimRequest>("application/json").Produces(StatusCodes.Status204NoContent)
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
     }
 
-    private static async Task<IResult> CampaignAsync(HttpContext context, RequestedLock requested, Acquiring acquiring, IOptions<ServiceOptions> options)
+    private static async Task<IResult> CampaignAsync(HttpContext context, RequestedLock requested, AcquireHandler acquiring, IOptions<ServiceOptions> options)
     {
-        if (!context.User.MayUse(requested.Name.Value))
-            return ServiceProblems.OtherPrefix();
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
         const string expectedBody = "a JSON object with a value, and optionally with ttl, wait and owner, all as strings such as \"30s\"";
-        var request = await JsonRequestBody.RequireAsync(context, ElectionsJson.Default.CampaignRequest, expectedBody);
-        return await acquiring.ServeAsync(context, requested.Name, request.Terms(options.Value.MaxWait));
+        var request = await JsonRequestBody.ReadRequiredAsync(context, ElectionsJson.Default.CampaignRequest, expectedBody);
+        return await acquiring.ServeAsync(context, requested.Name, request.ToTerms(options.Value.MaxWait));
     }
 
     private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)
     {
-        if (!context.User.MayUse(requested.Name.Value))
-            return ServiceProblems.OtherPrefix();
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
         context.Response.Headers.Vary = "Accept";
-        if (ServerSentEvents.IsWanted(context.Request))
+        if (ServerSentEvents.IsRequested(context.Request))
             return await stream.ServeAsync(context, requested.Name);
-        await memory.EnterLeaderAsync(context);
+        await memory.ReserveLeaderAsync(context);
         var leader = await locks.Election(requested.Name).GetLeaderAsync(context.RequestAborted);
-        return leader is null ? ServiceProblems.NobodyLeads() : TypedResults.Ok(LeaderAnswer.Of(requested.Name, leader));
+        return leader is null ? ServiceProblems.NoLeader() : TypedResults.Ok(LeaderAnswer.From(requested.Name, leader));
     }
 
     private static async Task<IResult> ProclaimAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var found = LeaseEndpoints.Find(locks, lease);
-        if (!context.User.MayUse(found.Name.Value))
-            return ServiceProblems.OtherPrefix();
-        if (found is not IDetachedLeadership leadership)
+        var detachedLease = LeaseEndpoints.Find(locks, lease);
+        if (!context.User.CanAccess(detachedLease.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        if (detachedLease is not IDetachedLeadership leadership)
             throw ProblemException.BadRequest("The lease does not belong to an election. Only a leader has a value.");
-        var request = await JsonRequestBody.RequireAsync(context, ElectionsJson.Default.ProclaimRequest, "a JSON object with a value, which is a string");
-        var isProclaimed = await leadership.ProclaimAsync(CampaignRequest.Checked(request.Value), context.RequestAborted);
-        return isProclaimed ? TypedResults.NoContent() : events.Gone(found);
+        var request = await JsonRequestBody.ReadRequiredAsync(context, ElectionsJson.Default.ProclaimRequest, "a JSON object with a value, which is a string");
+        var isProclaimed = await leadership.ProclaimAsync(CampaignRequest.ValidateValue(request.Value), context.RequestAborted);
+        return isProclaimed ? TypedResults.NoContent() : events.ReportAndReturnGone(detachedLease);
     }
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Elections;
 /// <param name="Since">When the leader first proclaimed a value.</param>
 internal sealed record LeaderAnswer(string Name, string Value, FencingToken Token, DateTimeOffset Since)
 {
-    public static LeaderAnswer Of(LockName name, LeaderInfo leader) => new(name.Value, leader.Value, leader.FencingToken, leader.Since);
+    public static LeaderAnswer From(LockName name, LeaderInfo leader) => new(name.Value, leader.Value, leader.FencingToken, leader.Since);
 }
 
 /// <summary>An election without a leader.</summary>

@@ -23,24 +23,24 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Bod
             return waiting.Reject(context);
         try
         {
-            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
             var election = locks.Election(name);
 
             // Read the leader before the response starts, so that a store failure or a lock type mismatch can still be returned as a status code.
-            var retainedBytes = await MeasureLeaderAsync(context, election, leaving.Token);
+            var retainedBytes = await MeasureLeaderAsync(context, election, cancellation.Token);
             var fits = admission.TryResize(retainedBytes);
             if (!fits)
                 return waiting.Reject(context);
-            await ServerSentEvents.SendAsync(context.Response, ObserveAsync(election, admission, leaving.Token), time, leaving.Token);
+            await ServerSentEvents.SendAsync(context.Response, ObserveAsync(election, admission, cancellation.Token), time, cancellation.Token);
         }
-        catch (LockUnavailableException ended) when (context.Response.HasStarted)
+        catch (LockUnavailableException exception) when (context.Response.HasStarted)
         {
             // The name is now used by a different lock type. The client receives the error when it reconnects.
-            logger.ObservingEnded(ended.Message);
+            logger.LeaderStreamClosed(exception.Message);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            return ServiceProblems.Stopping(context);
+            return ServiceProblems.ShuttingDown(context);
         }
 
         return TypedResults.Empty;
@@ -57,17 +57,17 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Bod
             var fits = admission.TryResize(GetRetainedBytes(change.Leader));
             if (!fits)
                 yield break;
-            yield return Message(election.Name, change);
+            yield return CreateMessage(election.Name, change);
         }
     }
 
     private async Task<long> MeasureLeaderAsync(HttpContext context, IElection election, CancellationToken cancellationToken)
     {
-        using var reservation = await memory.EnterLeaderAsync(context);
+        using var reservation = await memory.ReserveLeaderAsync(context);
         return GetRetainedBytes(await election.GetLeaderAsync(cancellationToken));
     }
 
-    private static byte[] Message(LockName name, LeadershipChange change) => change.Leader is { } leader
-        ? ServerSentEvents.Message("leader", LeaderAnswer.Of(name, leader), ElectionsJson.Default.LeaderAnswer)
-        : ServerSentEvents.Message("nobody", new VacancyAnswer(name.Value), ElectionsJson.Default.VacancyAnswer);
+    private static byte[] CreateMessage(LockName name, LeadershipChange change) => change.Leader is { } leader
+        ? ServerSentEvents.FormatEvent("leader", LeaderAnswer.From(name, leader), ElectionsJson.Default.LeaderAnswer)
+        : ServerSentEvents.FormatEvent("nobody", new VacancyAnswer(name.Value), ElectionsJson.Default.VacancyAnswer);
 }

@@ -16,35 +16,35 @@ internal static class EventEndpoints
         routes.MapGet("/events", StreamAsync).WithName("followEvents").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix"))
             .WithSummary("Streams new lock events as server-sent events.")
             .WithDescription("Events are intended for monitoring. Locking doesn't depend on them.")
-            .Produces<LockEvent>(contentType: "text/event-stream").Problems();
-        routes.MapGet("/history/{**name}", HistoryOf).WithName("getHistory").RequireAuthorization(Scopes.Read)
+            .Produces<LockEvent>(contentType: "text/event-stream").ProducesProblems();
+        routes.MapGet("/history/{**name}", GetHistory).WithName("getHistory").RequireAuthorization(Scopes.Read)
             .WithSummary("Returns the past events of a lock that this service instance has retained.")
-            .Produces<HistoryAnswer>().Problems(StatusCodes.Status400BadRequest);
+            .Produces<HistoryAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
     }
 
     private static async Task<IResult> StreamAsync(HttpContext context, EventFeed feed, WaiterLimit waiting, TimeProvider time, string? prefix = null)
     {
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
         using var subscription = feed.TrySubscribe();
         if (subscription is null)
-            return ServiceProblems.TooManyListen(context, EventFeed.MostListeners);
-        var messages = subscription.Events.ReadAllAsync(leaving.Token)
-            .Where(one => prefix is null || one.Name.StartsWith(prefix, StringComparison.Ordinal))
-            .Where(one => context.User.MayUse(one.Name))
+            return ServiceProblems.TooManyListeners(context, EventFeed.MaxListeners);
+        var messages = subscription.Events.ReadAllAsync(cancellation.Token)
+            .Where(lockEvent => prefix is null || lockEvent.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(lockEvent => context.User.CanAccess(lockEvent.Name))
             .Select(CreateMessage);
-        await ServerSentEvents.SendAsync(context.Response, messages, time, leaving.Token);
+        await ServerSentEvents.SendAsync(context.Response, messages, time, cancellation.Token);
         return TypedResults.Empty;
     }
 
     private static byte[] CreateMessage(LockEvent lockEvent)
     {
         var type = JsonSerializer.Serialize(lockEvent.Type, EventsJson.Default.LockEventType).Trim('"');
-        return ServerSentEvents.Message(type, lockEvent, EventsJson.Default.LockEvent);
+        return ServerSentEvents.FormatEvent(type, lockEvent, EventsJson.Default.LockEvent);
     }
 
-    private static IResult HistoryOf(HttpContext context, RequestedLock requested, EventHistory history) => context.User.MayUse(requested.Name.Value)
-        ? TypedResults.Ok(new HistoryAnswer(history.Of(requested.Name.Value)))
-        : ServiceProblems.OtherPrefix();
+    private static IResult GetHistory(HttpContext context, RequestedLock requested, EventHistory history) => context.User.CanAccess(requested.Name.Value)
+        ? TypedResults.Ok(new HistoryAnswer(history.GetEvents(requested.Name.Value)))
+        : ServiceProblems.NameNotAllowed();
 }
 
 /// <summary>The past events of a lock.</summary>

@@ -7,21 +7,21 @@ namespace RedisLocking.Server.Events;
 internal sealed class EventFeed : ILockObserver
 {
     /// <summary>The maximum number of unread events for one subscriber.</summary>
-    public const int MostBehind = 1_000;
+    public const int MaxUnreadEvents = 1_000;
 
     /// <summary>The maximum number of subscribers for one service instance.</summary>
-    public const int MostListeners = 1_000;
+    public const int MaxListeners = 1_000;
 
     private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _listeners = new();
     private int _count;
 
     public bool HasListeners => !_listeners.IsEmpty;
 
-    public void Observe(LockEvent one)
+    public void Observe(LockEvent lockEvent)
     {
         foreach (var (listener, _) in _listeners)
         {
-            if (!listener.Writer.TryWrite(one))
+            if (!listener.Writer.TryWrite(lockEvent))
                 listener.Writer.TryComplete();
         }
     }
@@ -29,13 +29,13 @@ internal sealed class EventFeed : ILockObserver
     /// <summary>Adds a subscriber until the result is disposed. Returns null if the limit is reached.</summary>
     public Subscription? TrySubscribe()
     {
-        if (Interlocked.Increment(ref _count) > MostListeners)
+        if (Interlocked.Increment(ref _count) > MaxListeners)
         {
             Interlocked.Decrement(ref _count);
             return null;
         }
 
-        var events = Channel.CreateBounded<LockEvent>(new BoundedChannelOptions(MostBehind) { SingleReader = true });
+        var events = Channel.CreateBounded<LockEvent>(new BoundedChannelOptions(MaxUnreadEvents) { SingleReader = true });
         _listeners.TryAdd(events, 0);
         return new Subscription(events.Reader, () =>
         {
@@ -45,11 +45,11 @@ internal sealed class EventFeed : ILockObserver
     }
 
     /// <summary>Represents the subscription of one client.</summary>
-    internal sealed class Subscription(ChannelReader<LockEvent> events, Action end) : IDisposable
+    internal sealed class Subscription(ChannelReader<LockEvent> events, Action unsubscribe) : IDisposable
     {
         /// <summary>Gets the events. The channel completes if the subscriber is too slow.</summary>
         public ChannelReader<LockEvent> Events => events;
 
-        public void Dispose() => end();
+        public void Dispose() => unsubscribe();
     }
 }

@@ -4,54 +4,54 @@ namespace RedisLocking.Server.Events;
 internal sealed class EventHistory : ILockObserver
 {
     /// <summary>The maximum number of events for one lock.</summary>
-    public const int MostOfOne = 100;
+    public const int MaxEventsPerLock = 100;
 
     /// <summary>The maximum total number of events, which use about 10 MB.</summary>
-    public const int MostEvents = 20_000;
+    public const int MaxEvents = 20_000;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, LinkedListNode<Past>> _byName = new(StringComparer.Ordinal);
-    private readonly LinkedList<Past> _byAge = new();
+    private readonly Dictionary<string, LinkedListNode<LockHistory>> _byName = new(StringComparer.Ordinal);
+    private readonly LinkedList<LockHistory> _byAge = new();
     private int _count;
 
-    public void Observe(LockEvent one)
+    public void Observe(LockEvent lockEvent)
     {
         // Failed acquisitions are so frequent that they would displace all other events.
-        if (one.Type is LockEventType.Refused)
+        if (lockEvent.Type is LockEventType.Refused)
             return;
         lock (_gate)
         {
-            if (_byName.TryGetValue(one.Name, out var past))
+            if (_byName.TryGetValue(lockEvent.Name, out var node))
             {
-                _byAge.Remove(past);
+                _byAge.Remove(node);
             }
             else
             {
-                past = new LinkedListNode<Past>(new Past(one.Name, []));
-                _byName.Add(one.Name, past);
+                node = new LinkedListNode<LockHistory>(new LockHistory(lockEvent.Name, []));
+                _byName.Add(lockEvent.Name, node);
             }
 
-            _byAge.AddLast(past);
-            past.Value.Events.Enqueue(one);
-            if (past.Value.Events.Count > MostOfOne)
-                past.Value.Events.Dequeue();
+            _byAge.AddLast(node);
+            node.Value.Events.Enqueue(lockEvent);
+            if (node.Value.Events.Count > MaxEventsPerLock)
+                node.Value.Events.Dequeue();
             else
                 _count++;
-            if (_count <= MostEvents)
+            if (_count <= MaxEvents)
                 return;
-            var quietest = _byAge.First!.Value;
-            _count -= quietest.Events.Count;
-            _byName.Remove(quietest.Name);
+            var leastRecent = _byAge.First!.Value;
+            _count -= leastRecent.Events.Count;
+            _byName.Remove(leastRecent.Name);
             _byAge.RemoveFirst();
         }
     }
 
     /// <summary>Returns the events of a lock, newest first.</summary>
-    public IReadOnlyList<LockEvent> Of(string name)
+    public IReadOnlyList<LockEvent> GetEvents(string name)
     {
         lock (_gate)
-            return _byName.TryGetValue(name, out var past) ? [.. past.Value.Events.Reverse()] : [];
+            return _byName.TryGetValue(name, out var node) ? [.. node.Value.Events.Reverse()] : [];
     }
 
-    private sealed record Past(string Name, Queue<LockEvent> Events);
+    private sealed record LockHistory(string Name, Queue<LockEvent> Events);
 }

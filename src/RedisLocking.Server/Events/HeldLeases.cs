@@ -11,54 +11,54 @@ namespace RedisLocking.Server.Events;
 /// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
 /// <item>An ended lease is never started again, because its acquisition message can arrive after its release message.</item>
 /// <item>
-/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than <see cref="Settling"/>, because
+/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than <see cref="MaxMessageDelay"/>, because
 /// the lease's message also contains the fencing token and the wait time.
 /// </item>
 /// </list>
 /// </remarks>
-internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<LockEvent> tell)
+internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<LockEvent> publish)
 {
     /// <summary>The time that is allowed for the delivery of a message.</summary>
-    public static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MaxMessageDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>The minimum time for which an ended lease is remembered.</summary>
-    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EndRetention = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum number of tracked leases. At the limit, all leases are discarded, and the next poll starts over.</summary>
-    public const int MostKnown = 50_000;
+    public const int MaxTrackedLeases = 50_000;
 
     private readonly Lock _gate = new();
-    private readonly RecentTimes _ended = new(Memory);
-    private readonly RecentTimes _lastEnds = new(Memory);
-    private bool _hasLooked;
+    private readonly RecentTimes _ended = new(EndRetention);
+    private readonly RecentTimes _lastEnds = new(EndRetention);
+    private bool _hasPolled;
 
     /// <summary>Applies an event that a service instance reported.</summary>
-    public void Apply(LockEvent one)
+    public void Apply(LockEvent lockEvent)
     {
         lock (_gate)
         {
-            TurnOver(one.At);
-            switch (one.Type)
+            Rotate(lockEvent.At);
+            switch (lockEvent.Type)
             {
-                case LockEventType.Granted or LockEventType.HandedOff when one.LeaseId is { } id:
-                    if (!_ended.Has(id) && leases.Find(id) is null)
-                        Begin(one, id, one.At + (one.ExpiresIn is { } seconds ? TimeSpan.FromSeconds(seconds) : null));
+                case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
+                    if (!_ended.Contains(id) && leases.Find(id) is null)
+                        StartLease(lockEvent, id, lockEvent.At + (lockEvent.ExpiresIn is { } seconds ? TimeSpan.FromSeconds(seconds) : null));
                     break;
 
                 case LockEventType.Forced:
-                    EndForced(one);
-                    tell(one);
+                    EndForced(lockEvent);
+                    publish(lockEvent);
                     break;
 
-                case LockEventType.Released or LockEventType.Expired when one.LeaseId is { } id:
-                    if (_ended.Has(id))
+                case LockEventType.Released or LockEventType.Expired when lockEvent.LeaseId is { } id:
+                    if (_ended.Contains(id))
                         break;
-                    Forget(id, one.Name, one.At);
-                    tell(one);
+                    MarkEnded(id, lockEvent.Name, lockEvent.At);
+                    publish(lockEvent);
                     break;
 
                 default:
-                    tell(one);
+                    publish(lockEvent);
                     break;
             }
         }
@@ -66,42 +66,42 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
 
     /// <summary>Applies the result of a poll of all locks.</summary>
     /// <param name="locks">The held locks.</param>
-    /// <param name="began">The time when the poll started.</param>
+    /// <param name="startedAt">The time when the poll started.</param>
     /// <param name="now">The time when the poll completed.</param>
-    public void Look(IEnumerable<LockInfo> locks, DateTimeOffset began, DateTimeOffset now)
+    public void ApplyPoll(IEnumerable<LockInfo> locks, DateTimeOffset startedAt, DateTimeOffset now)
     {
         lock (_gate)
         {
-            TurnOver(now);
+            Rotate(now);
             var seen = locks
                 .SelectMany(info => info.Holders.Select(holder => (info, holder)))
                 .DistinctBy(pair => pair.holder.LeaseId, StringComparer.Ordinal)
                 .ToList();
-            var there = seen.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
+            var heldIds = seen.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
 
             // If a lock has more holders than the poll lists, it is unknown which of its leases still exist.
-            var unclear = locks
+            var truncated = locks
                 .Where(info => info.HolderCount > info.Holders.Count)
                 .DistinctBy(info => info.Name)
                 .ToDictionary(info => info.Name.Value, StringComparer.Ordinal);
-            var missing = leases.All.Where(known => known.HeardOf < began && !there.Contains(known.Id) && !unclear.ContainsKey(known.Name)).ToList();
+            var missing = leases.All.Where(known => known.DiscoveredAt < startedAt && !heldIds.Contains(known.Id) && !truncated.ContainsKey(known.Name)).ToList();
             foreach (var known in missing)
-                EndUnheard(known, now);
+                EndUnreported(known, now);
             foreach (var (info, holder) in seen)
-                See(info, holder, now);
-            leases.CorrectFor(unclear.Values);
-            _hasLooked = true;
+                ApplyHolder(info, holder, now);
+            leases.AdjustMetric(truncated.Values);
+            _hasPolled = true;
         }
     }
 
     /// <summary>Discards the tracked leases because there are too many locks to poll. Only messages produce events afterward.</summary>
-    /// <param name="first">The locks that the poll has read. The metric counts their leases as held until the next poll.</param>
-    public void GiveUpLooking(IEnumerable<LockInfo> first)
+    /// <param name="polledLocks">The locks that the poll has read. The metric counts their leases as held until the next poll.</param>
+    public void StopPolling(IEnumerable<LockInfo> polledLocks)
     {
         lock (_gate)
         {
-            ForgetAll();
-            leases.CorrectFor(first);
+            Reset();
+            leases.AdjustMetric(polledLocks);
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             return leases.Find(id);
     }
 
-    private void See(LockInfo one, LockHolder holder, DateTimeOffset now)
+    private void ApplyHolder(LockInfo info, LockHolder holder, DateTimeOffset now)
     {
         if (leases.Find(holder.LeaseId) is { } known)
         {
@@ -119,87 +119,87 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             return;
         }
 
-        var hasEnded = _ended.Has(holder.LeaseId) || LeaseIdText.IsReleased(holder.LeaseId);
-        var isMessagePending = _hasLooked && holder.Since > now - Settling;
+        var hasEnded = _ended.Contains(holder.LeaseId) || LeaseIdText.IsReleased(holder.LeaseId);
+        var isMessagePending = _hasPolled && holder.Since > now - MaxMessageDelay;
         if (hasEnded || isMessagePending)
             return;
-        var grant = new LockEvent(LockEventType.Granted, one.Name.Value, now, FormOf(one, holder), holder.LeaseId, holder.Owner);
-        if (_hasLooked)
-            Begin(grant, holder.LeaseId, now + holder.ExpiresIn);
+        var acquisition = new LockEvent(LockEventType.Granted, info.Name.Value, now, GetForm(info, holder), holder.LeaseId, holder.Owner);
+        if (_hasPolled)
+            StartLease(acquisition, holder.LeaseId, now + holder.ExpiresIn);
         else // The first poll can find leases from the instances before a deployment. A crash of their holders must still count as a loss.
-            Remember(new KnownLease(holder.LeaseId, grant) { Expires = now + holder.ExpiresIn, IsOfService = true });
+            Track(new KnownLease(holder.LeaseId, acquisition) { Expires = now + holder.ExpiresIn, IsFromService = true });
     }
 
-    private void Begin(LockEvent grant, string id, DateTimeOffset? expires)
+    private void StartLease(LockEvent acquisition, string id, DateTimeOffset? expires)
     {
-        var lease = new KnownLease(id, grant) { Expires = expires };
-        var before = grant.IsExclusive ? leases.Of(grant.Name) : [];
+        var lease = new KnownLease(id, acquisition) { Expires = expires };
+        var previousLeases = acquisition.IsExclusive ? leases.GetByName(acquisition.Name) : [];
 
         // Messages can arrive out of order. If a newer lease is already known, this lease is the outdated one.
-        if (Array.Exists(before, other => other.Token > grant.Token))
+        if (Array.Exists(previousLeases, other => other.Token > acquisition.Token))
         {
-            tell(grant);
-            lost.Vanished(lease);
+            publish(acquisition);
+            lost.RecordMissing(lease);
             return;
         }
 
-        foreach (var other in before)
-            EndUnheard(other, grant.At);
+        foreach (var other in previousLeases)
+            EndUnreported(other, acquisition.At);
 
-        var waitedSince = grant.At - TimeSpan.FromSeconds(grant.Waited ?? 0);
-        var isHandedOff = grant.Waited is null or > 0 && _lastEnds.TryFind(grant.Name, out var ended) && ended >= waitedSince;
-        Remember(lease);
-        tell(isHandedOff ? grant with { Type = LockEventType.HandedOff } : grant);
+        var waitedSince = acquisition.At - TimeSpan.FromSeconds(acquisition.Waited ?? 0);
+        var isHandedOff = acquisition.Waited is null or > 0 && _lastEnds.TryFind(acquisition.Name, out var ended) && ended >= waitedSince;
+        Track(lease);
+        publish(isHandedOff ? acquisition with { Type = LockEventType.HandedOff } : acquisition);
     }
 
-    private void Remember(KnownLease lease)
+    private void Track(KnownLease lease)
     {
-        if (leases.Count >= MostKnown)
-            ForgetAll();
+        if (leases.Count >= MaxTrackedLeases)
+            Reset();
         leases.Add(lease);
     }
 
     /// <summary>Reports the end of a lease for which no message was received.</summary>
-    private void EndUnheard(KnownLease known, DateTimeOffset now)
+    private void EndUnreported(KnownLease known, DateTimeOffset now)
     {
-        Forget(known.Id, known.Name, now);
-        lost.Vanished(known);
+        MarkEnded(known.Id, known.Name, now);
+        lost.RecordMissing(known);
         var type = known.Expires <= now ? LockEventType.Expired : LockEventType.Released;
-        tell(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
+        publish(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
     }
 
     // Skip leases with a greater fencing token, because the next holder might have been reported already.
     private void EndForced(LockEvent forced)
     {
-        foreach (var known in leases.Of(forced.Name).Where(known => !(known.Token > forced.Token)))
+        foreach (var known in leases.GetByName(forced.Name).Where(known => !(known.Token > forced.Token)))
         {
-            Forget(known.Id, known.Name, forced.At);
-            lost.Vanished(known);
+            MarkEnded(known.Id, known.Name, forced.At);
+            lost.RecordMissing(known);
         }
 
-        _lastEnds.Note(forced.Name, forced.At);
+        _lastEnds.Set(forced.Name, forced.At);
     }
 
-    private void Forget(string id, string name, DateTimeOffset now)
+    private void MarkEnded(string id, string name, DateTimeOffset now)
     {
-        _ended.Note(id, now);
-        _lastEnds.Note(name, now);
+        _ended.Set(id, now);
+        _lastEnds.Set(name, now);
         leases.Remove(id);
     }
 
-    private void ForgetAll()
+    private void Reset()
     {
         leases.Clear();
-        _hasLooked = false;
+        _hasPolled = false;
     }
 
-    private void TurnOver(DateTimeOffset now)
+    private void Rotate(DateTimeOffset now)
     {
-        _ended.TurnOver(now);
-        _lastEnds.TurnOver(now);
+        _ended.Rotate(now);
+        _lastEnds.Rotate(now);
     }
 
-    private static LockForm FormOf(LockInfo one, LockHolder holder) => (one.Type, holder.Mode) switch
+    private static LockForm GetForm(LockInfo info, LockHolder holder) => (info.Type, holder.Mode) switch
     {
         (LockType.Semaphore, _) => LockForm.Semaphore,
         (LockType.ReadWrite, LockMode.Read) => LockForm.Read,

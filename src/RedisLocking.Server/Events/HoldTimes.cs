@@ -8,22 +8,22 @@ namespace RedisLocking.Server.Events;
 internal sealed class HoldTimes(LockMetrics metrics)
 {
     private readonly Lock _gate = new();
-    private readonly LeaseMemory<DateTime> _grants = new();
+    private readonly RecentLeaseCache<DateTime> _acquiredAt = new();
 
-    public void GrantedHere(string leaseId, DateTimeOffset at)
+    public void RecordAcquisition(string leaseId, DateTimeOffset time)
     {
         lock (_gate)
-            _grants.Note(leaseId, at.UtcDateTime);
+            _acquiredAt.Set(leaseId, time.UtcDateTime);
     }
 
-    public void Released(string leaseId, DateTimeOffset at)
+    public void RecordRelease(string leaseId, DateTimeOffset time)
     {
         TimeSpan? held;
         lock (_gate)
-            held = at.UtcDateTime - _grants.Take(leaseId);
+            held = time.UtcDateTime - _acquiredAt.Take(leaseId);
 
         // The duration can be negative if the clock of the other instance is behind.
         if (held is { } duration)
-            metrics.HeldFor(LeaseKind.Of(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
+            metrics.HeldFor(LeaseKind.GetTagValue(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
     }
 }

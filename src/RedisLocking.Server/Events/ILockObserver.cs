@@ -4,5 +4,5 @@ namespace RedisLocking.Server.Events;
 internal interface ILockObserver
 {
     /// <summary>Handles an event. Events are delivered in order. The method must return quickly and must not throw.</summary>
-    void Observe(LockEvent one);
+    void Observe(LockEvent lockEvent);
 }

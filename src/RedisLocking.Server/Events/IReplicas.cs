@@ -7,5 +7,5 @@ internal interface IReplicas
     Action<LockEvent>? OnReceived { get; set; }
 
     /// <summary>Queues an event for the other instances. Delivery isn't guaranteed.</summary>
-    void Tell(LockEvent one);
+    void Publish(LockEvent lockEvent);
 }

@@ -2,28 +2,28 @@ namespace RedisLocking.Server.Events;
 
 /// <summary>Represents a lease that this service instance considers held.</summary>
 /// <param name="id">The ID of the lease.</param>
-/// <param name="grant">The acquisition event, from a message or a poll.</param>
-internal sealed class KnownLease(string id, LockEvent grant)
+/// <param name="acquisition">The acquisition event, from a message or a poll.</param>
+internal sealed class KnownLease(string id, LockEvent acquisition)
 {
     public string Id => id;
 
-    public string Name { get; } = grant.Name;
+    public string Name { get; } = acquisition.Name;
 
-    public LockForm? Form { get; } = grant.Form;
+    public LockForm? Form { get; } = acquisition.Form;
 
-    public string? Owner { get; } = grant.Owner;
+    public string? Owner { get; } = acquisition.Owner;
 
     /// <summary>Gets the fencing token, or null if the lease was found by a poll.</summary>
-    public FencingToken? Token { get; } = grant.Token;
+    public FencingToken? Token { get; } = acquisition.Token;
 
-    public DateTimeOffset HeardOf { get; } = grant.At;
+    public DateTimeOffset DiscoveredAt { get; } = acquisition.At;
 
     /// <summary>Gets or sets the expiration time according to the acquisition or the last poll. Later renewals aren't reflected.</summary>
     public DateTimeOffset? Expires { get; set; }
 
     /// <summary>Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release.</summary>
-    public bool IsOfService { get; init; } = grant.Token is not null;
+    public bool IsFromService { get; init; } = acquisition.Token is not null;
 
     /// <summary>Returns whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply.</summary>
-    public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - HeldLeases.Settling <= now;
+    public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - HeldLeases.MaxMessageDelay <= now;
 }

@@ -19,7 +19,7 @@ internal sealed class KnownLeases(LockMetrics metrics)
     public KnownLease? Find(string id) => _byId.GetValueOrDefault(id);
 
     /// <summary>Returns a copy of the leases of one lock.</summary>
-    public KnownLease[] Of(string name) => _byName.TryGetValue(name, out var leases) ? [.. leases] : [];
+    public KnownLease[] GetByName(string name) => _byName.TryGetValue(name, out var leases) ? [.. leases] : [];
 
     public void Add(KnownLease lease)
     {
@@ -54,16 +54,16 @@ internal sealed class KnownLeases(LockMetrics metrics)
     }
 
     /// <summary>Adjusts the metric for locks whose holders a poll has counted but not fully listed. It replaces the previous adjustment.</summary>
-    public void CorrectFor(IEnumerable<LockInfo> locks)
+    public void AdjustMetric(IEnumerable<LockInfo> locks)
     {
         var unknown = new Dictionary<string, int>(StringComparer.Ordinal);
-        foreach (var one in locks)
+        foreach (var info in locks)
         {
-            if (one.Holders.FirstOrDefault(holder => LeaseKind.IsDetached(holder.LeaseId)) is not { } detached)
+            if (info.Holders.FirstOrDefault(holder => LeaseKind.IsDetached(holder.LeaseId)) is not { } detached)
                 continue;
-            var kind = LeaseKind.Of(detached.LeaseId);
-            var held = one.HolderCount - one.Holders.Count(holder => !LeaseKind.IsDetached(holder.LeaseId));
-            var known = Of(one.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
+            var kind = LeaseKind.GetTagValue(detached.LeaseId);
+            var held = info.HolderCount - info.Holders.Count(holder => !LeaseKind.IsDetached(holder.LeaseId));
+            var known = GetByName(info.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
             unknown[kind] = unknown.GetValueOrDefault(kind) + held - known;
         }
 
@@ -75,6 +75,6 @@ internal sealed class KnownLeases(LockMetrics metrics)
     private void Measure(KnownLease lease, int change)
     {
         if (LeaseKind.IsDetached(lease.Id))
-            metrics.Held(LeaseKind.Of(lease.Id), change);
+            metrics.Held(LeaseKind.GetTagValue(lease.Id), change);
     }
 }

@@ -10,10 +10,10 @@ internal static class LeaseKind
     public static bool IsDetached(string leaseId) => leaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal) && !LeaseIdText.IsReleased(leaseId);
 
     /// <summary>Returns the value of the metric tag for the lock type.</summary>
-    public static string Of(string leaseId) => KindSuffix.TypeOf(leaseId) switch
+    public static string GetTagValue(string leaseId) => KindSuffix.GetLockType(leaseId) switch
     {
         LockType.Semaphore => LockKinds.Semaphore,
-        LockType.ReadWrite => KindSuffix.ModeOf(leaseId) == LockMode.Read ? LockKinds.Read : LockKinds.Write,
+        LockType.ReadWrite => KindSuffix.GetMode(leaseId) == LockMode.Read ? LockKinds.Read : LockKinds.Write,
         LockType.Election => LockKinds.Election,
         _ => LockKinds.Mutex,
     };

@@ -8,29 +8,29 @@ internal sealed class LockEvents
     private readonly HeldLeases _leases;
     private readonly IReplicas _replicas;
     private readonly LostLeases _lost;
-    private readonly HoldTimes _holds;
+    private readonly HoldTimes _holdTimes;
 
     public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LostLeases lost, LockMetrics metrics)
     {
         ILockObserver[] all = [.. observers];
-        _leases = new HeldLeases(new KnownLeases(metrics), lost, one =>
+        _leases = new HeldLeases(new KnownLeases(metrics), lost, lockEvent =>
         {
             foreach (var observer in all)
-                observer.Observe(one);
+                observer.Observe(lockEvent);
         });
         _replicas = replicas;
         _lost = lost;
-        _holds = new HoldTimes(metrics);
+        _holdTimes = new HoldTimes(metrics);
         replicas.OnReceived = Apply;
     }
 
     /// <summary>Reports an event of this instance to the local observers and to the other instances.</summary>
-    public void Report(LockEvent one)
+    public void Report(LockEvent lockEvent)
     {
-        if (one is { Type: LockEventType.Granted, LeaseId: { } id })
-            _holds.GrantedHere(id, one.At);
-        Apply(one);
-        _replicas.Tell(one);
+        if (lockEvent is { Type: LockEventType.Granted, LeaseId: { } id })
+            _holdTimes.RecordAcquisition(id, lockEvent.At);
+        Apply(lockEvent);
+        _replicas.Publish(lockEvent);
     }
 
     /// <summary>Reports the release of a lease, unless an instance has already reported it.</summary>
@@ -41,27 +41,27 @@ internal sealed class LockEvents
     }
 
     /// <summary>Reports that a client used a lease that is no longer valid. It counts as lost unless it was released.</summary>
-    public void ReportMissed(IDetachedLease lease) => _lost.Missed(lease, _leases.Find(lease.LeaseId));
+    public void ReportGone(IDetachedLease lease) => _lost.RecordGone(lease, _leases.Find(lease.LeaseId));
 
-    /// <inheritdoc cref="HeldLeases.Look"/>
-    public void Look(IReadOnlyList<LockInfo> locks, DateTimeOffset began, DateTimeOffset now) => _leases.Look(locks, began, now);
+    /// <inheritdoc cref="HeldLeases.ApplyPoll"/>
+    public void ApplyPoll(IReadOnlyList<LockInfo> locks, DateTimeOffset startedAt, DateTimeOffset now) => _leases.ApplyPoll(locks, startedAt, now);
 
-    /// <inheritdoc cref="HeldLeases.GiveUpLooking"/>
-    public void GiveUpLooking(IReadOnlyList<LockInfo> first) => _leases.GiveUpLooking(first);
+    /// <inheritdoc cref="HeldLeases.StopPolling"/>
+    public void StopPolling(IReadOnlyList<LockInfo> polledLocks) => _leases.StopPolling(polledLocks);
 
     // The metrics need every message, even one that the observers don't receive because the end of the lease was already reported.
-    private void Apply(LockEvent one)
+    private void Apply(LockEvent lockEvent)
     {
-        if (one is { Type: LockEventType.Released, LeaseId: { } id })
+        if (lockEvent is { Type: LockEventType.Released, LeaseId: { } id })
         {
             _lost.Released(id);
-            _holds.Released(id, one.At);
+            _holdTimes.RecordRelease(id, lockEvent.At);
         }
-        else if (one.Type == LockEventType.Forced)
+        else if (lockEvent.Type == LockEventType.Forced)
         {
-            _lost.Forced(one.Name);
+            _lost.RecordForcedRelease(lockEvent.Name);
         }
 
-        _leases.Apply(one);
+        _leases.Apply(lockEvent);
     }
 }

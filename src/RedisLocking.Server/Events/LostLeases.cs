@@ -5,7 +5,7 @@ namespace RedisLocking.Server.Events;
 /// <summary>Determines which client leases ended without a release. The store shows only that a lease no longer exists.</summary>
 /// <remarks>
 /// <para>
-/// A missing lease is a suspect for <see cref="Grace"/>, because its release message might still be in flight from another service instance.
+/// A missing lease is a suspect for <see cref="GracePeriod"/>, because its release message might still be in flight from another service instance.
 /// If no message arrives, the lease counts as lost in each of these cases:
 /// </para>
 /// <list type="bullet">
@@ -18,16 +18,16 @@ namespace RedisLocking.Server.Events;
 internal sealed class LostLeases(TimeProvider time)
 {
     /// <summary>How long to wait for a release message. It's long enough for an instance that stalls for a second.</summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(3);
 
-    private const int MostSuspects = 50_000;
+    private const int MaxSuspects = 50_000;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Suspect> _suspects = new(StringComparer.Ordinal);
-    private readonly LeaseMemory<Fate> _fates = new();
-    private readonly RecentTimes _forced = new(Grace * 3);
+    private readonly RecentLeaseCache<LeaseOutcome> _outcomes = new();
+    private readonly RecentTimes _forced = new(GracePeriod * 3);
 
-    private enum Fate
+    private enum LeaseOutcome
     {
         Released,
         Lost,
@@ -39,7 +39,7 @@ internal sealed class LostLeases(TimeProvider time)
     public bool IsReleased(string leaseId)
     {
         lock (_gate)
-            return _fates.Find(leaseId) == Fate.Released;
+            return _outcomes.Find(leaseId) == LeaseOutcome.Released;
     }
 
     public void Released(string leaseId)
@@ -47,59 +47,59 @@ internal sealed class LostLeases(TimeProvider time)
         lock (_gate)
         {
             _suspects.Remove(leaseId);
-            _fates.Note(leaseId, Fate.Released);
+            _outcomes.Set(leaseId, LeaseOutcome.Released);
         }
     }
 
     /// <summary>Records that a lock was force-released. The next holder might have been reported already.</summary>
-    public void Forced(string name)
+    public void RecordForcedRelease(string name)
     {
         lock (_gate)
-            _forced.Note(name, time.GetUtcNow());
+            _forced.Set(name, time.GetUtcNow());
     }
 
     /// <summary>Records that a poll, another acquisition or a forced release has shown that a lease no longer exists.</summary>
-    public void Vanished(KnownLease lease)
+    public void RecordMissing(KnownLease lease)
     {
         if (!LeaseKind.IsDetached(lease.Id))
             return;
         var now = time.GetUtcNow();
         var isEarly = !lease.MayHaveExpiredAt(now);
-        Add(lease.Id, new Suspect(lease.Name, lease.Owner, now, isEarly, IsLostUnlessReleased: lease.IsOfService && !isEarly));
+        Add(lease.Id, new Suspect(lease.Name, lease.Owner, now, isEarly, IsLostUnlessReleased: lease.IsFromService && !isEarly));
     }
 
     /// <summary>Records that a client used a lease that is no longer valid.</summary>
     /// <param name="lease">The lease of the handle.</param>
     /// <param name="known">The tracked lease, or null if it was never tracked or has already been removed.</param>
-    public void Missed(IDetachedLease lease, KnownLease? known)
+    public void RecordGone(IDetachedLease lease, KnownLease? known)
     {
         var now = time.GetUtcNow();
         Add(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, IsEarly: known?.MayHaveExpiredAt(now) == false, IsLostUnlessReleased: true));
     }
 
     /// <summary>Resolves the suspects whose grace period has elapsed. Each lost lease is returned once.</summary>
-    public List<LostLease> Decide()
+    public List<LostLease> CollectLost()
     {
         List<LostLease> lost = [];
         var now = time.GetUtcNow();
         lock (_gate)
         {
-            foreach (var (id, suspect) in _suspects.Where(pair => now - pair.Value.Since >= Grace).ToList())
+            foreach (var (id, suspect) in _suspects.Where(pair => now - pair.Value.Since >= GracePeriod).ToList())
             {
                 _suspects.Remove(id);
-                var isForced = _forced.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - Grace;
+                var isForced = _forced.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - GracePeriod;
                 if (isForced || suspect.IsLostUnlessReleased)
                 {
-                    _fates.Note(id, Fate.Lost);
+                    _outcomes.Set(id, LeaseOutcome.Lost);
                     lost.Add(new LostLease(id, suspect.Name, suspect.Owner, GetLossReason(suspect, isForced)));
                 }
                 else if (suspect.IsEarly)
                 {
-                    _fates.Note(id, Fate.EndedEarly);
+                    _outcomes.Set(id, LeaseOutcome.EndedEarly);
                 }
             }
 
-            _forced.TurnOver(now);
+            _forced.Rotate(now);
         }
 
         return lost;
@@ -116,13 +116,13 @@ internal sealed class LostLeases(TimeProvider time)
     {
         lock (_gate)
         {
-            var fate = _fates.Find(id);
-            if (fate is Fate.Released or Fate.Lost)
+            var outcome = _outcomes.Find(id);
+            if (outcome is LeaseOutcome.Released or LeaseOutcome.Lost)
                 return;
-            if (_suspects.TryGetValue(id, out var first))
-                _suspects[id] = first with { IsLostUnlessReleased = first.IsLostUnlessReleased || suspect.IsLostUnlessReleased };
-            else if (_suspects.Count < MostSuspects)
-                _suspects.Add(id, fate == Fate.EndedEarly ? suspect with { IsEarly = true } : suspect);
+            if (_suspects.TryGetValue(id, out var existing))
+                _suspects[id] = existing with { IsLostUnlessReleased = existing.IsLostUnlessReleased || suspect.IsLostUnlessReleased };
+            else if (_suspects.Count < MaxSuspects)
+                _suspects.Add(id, outcome == LeaseOutcome.EndedEarly ? suspect with { IsEarly = true } : suspect);
         }
     }
 

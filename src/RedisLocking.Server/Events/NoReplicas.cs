@@ -5,7 +5,7 @@ internal sealed class NoReplicas : IReplicas
 {
     public Action<LockEvent>? OnReceived { get; set; }
 
-    public void Tell(LockEvent one)
+    public void Publish(LockEvent lockEvent)
     {
         // There are no other instances.
     }

@@ -13,25 +13,25 @@ namespace RedisLocking.Server.Events;
 internal sealed class RedisReplicas : BackgroundService, IReplicas
 {
     /// <summary>The maximum number of queued events. At the limit, the oldest events are dropped.</summary>
-    private const int MostUnsent = 10_000;
+    private const int MaxQueuedEvents = 10_000;
 
-    private const int MostInOneMessage = 500;
+    private const int MaxEventsPerMessage = 500;
 
     /// <summary>How long events are collected for one message.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>How long an instance waits during shutdown for its remaining events to be sent.</summary>
-    private static readonly TimeSpan LastEvents = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Channel<LockEvent> _unsent = Channel.CreateBounded<LockEvent>(
-        new BoundedChannelOptions(MostUnsent) { SingleReader = true, FullMode = BoundedChannelFullMode.DropOldest });
+        new BoundedChannelOptions(MaxQueuedEvents) { SingleReader = true, FullMode = BoundedChannelFullMode.DropOldest });
 
     private readonly StoreConnection _connection;
     private readonly TimeProvider _time;
     private readonly ILogger<RedisReplicas> _logger;
-    private readonly byte[] _self;
+    private readonly byte[] _instanceId;
     private volatile bool _hasFailed;
 
     public RedisReplicas(StoreConnection connection, TimeProvider time, ILogger<RedisReplicas> logger)
@@ -39,7 +39,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         _connection = connection;
         _time = time;
         _logger = logger;
-        _self = ReplicaId.New(connection.Database);
+        _instanceId = ReplicaId.Create(connection.Database);
 
         // Register before any hosted service starts. If a health check opened the connection first, this instance would never subscribe.
         connection.WhenOpened(redis => _ = SubscribeAsync(redis));
@@ -50,14 +50,14 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
     // In the first release, the Redis client added its channel prefix. It's still included, so that old and new instances exchange events.
     private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
-    public void Tell(LockEvent one) => _unsent.Writer.TryWrite(one);
+    public void Publish(LockEvent lockEvent) => _unsent.Writer.TryWrite(lockEvent);
 
     // All requests have completed by now. Without their release messages, other instances could count those leases as lost.
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         var isFirstStop = _unsent.Writer.TryComplete();
         if (isFirstStop && !_hasFailed && ExecuteTask is { } sending)
-            await sending.WaitAsync(LastEvents, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.WaitAsync(FlushTimeout, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await base.StopAsync(cancellationToken);
     }
 
@@ -74,8 +74,8 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
             }
             catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
             {
-                Note(failure.Message);
-                await Task.Delay(PauseAfterFailure, _time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                RecordFailure(failure.Message);
+                await Task.Delay(RetryDelay, _time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -90,21 +90,21 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
         {
-            Note(failure.Message);
+            RecordFailure(failure.Message);
         }
     }
 
-    private async Task SendAsync(CancellationToken stopping)
+    private async Task SendAsync(CancellationToken stoppingToken)
     {
         var batch = new List<LockEvent>();
-        while (await _unsent.Reader.WaitToReadAsync(stopping))
+        while (await _unsent.Reader.WaitToReadAsync(stoppingToken))
         {
-            await Task.Delay(Gathering, _time, stopping);
-            while (batch.Count < MostInOneMessage && _unsent.Reader.TryRead(out var one))
-                batch.Add(one);
-            byte[] message = [.. _self, .. JsonSerializer.SerializeToUtf8Bytes(batch, EventsJson.Default.ListLockEvent)];
+            await Task.Delay(BatchDelay, _time, stoppingToken);
+            while (batch.Count < MaxEventsPerMessage && _unsent.Reader.TryRead(out var lockEvent))
+                batch.Add(lockEvent);
+            byte[] message = [.. _instanceId, .. JsonSerializer.SerializeToUtf8Bytes(batch, EventsJson.Default.ListLockEvent)];
             batch.Clear();
-            await _connection.AskAsync(redis => redis.GetSubscriber().PublishAsync(Topic, message), stopping);
+            await _connection.ExecuteAsync(redis => redis.GetSubscriber().PublishAsync(Topic, message), stoppingToken);
             _hasFailed = false;
         }
     }
@@ -112,14 +112,14 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
     private void OnMessage(ReadOnlySpan<byte> message)
     {
         // Pub/sub spans all logical databases, and an instance also receives its own messages. Skip both.
-        if (message.Length < ReplicaId.Length || message.StartsWith(_self))
+        if (message.Length < ReplicaId.Length || message.StartsWith(_instanceId))
             return;
-        if (ReplicaId.DatabaseOf(message) is { } database && database != _connection.Database)
+        if (ReplicaId.GetDatabase(message) is { } database && database != _connection.Database)
             return;
         try
         {
-            foreach (var one in JsonSerializer.Deserialize(message[ReplicaId.Length..], EventsJson.Default.ListLockEvent) ?? [])
-                OnReceived?.Invoke(one);
+            foreach (var lockEvent in JsonSerializer.Deserialize(message[ReplicaId.Length..], EventsJson.Default.ListLockEvent) ?? [])
+                OnReceived?.Invoke(lockEvent);
         }
         catch (JsonException)
         {
@@ -127,10 +127,10 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         }
     }
 
-    private void Note(string failure)
+    private void RecordFailure(string failure)
     {
         if (!_hasFailed)
-            _logger.NoticesFailed(failure);
+            _logger.EventExchangeFailed(failure);
         _hasFailed = true;
     }
 }

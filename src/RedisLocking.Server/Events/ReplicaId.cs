@@ -12,18 +12,18 @@ internal static class ReplicaId
     public const int Length = 16;
 
     // In Guid.ToByteArray, the version is in the upper four bits of this byte.
-    private const int VersionAt = 7;
-    private const int DatabaseAt = 12;
+    private const int VersionOffset = 7;
+    private const int DatabaseOffset = 12;
 
-    public static byte[] New(int database)
+    public static byte[] Create(int database)
     {
         var id = RandomNumberGenerator.GetBytes(Length);
-        id[VersionAt] = (byte)(0x80 | (id[VersionAt] & 0x0F));
-        BinaryPrimitives.WriteInt32BigEndian(id.AsSpan(DatabaseAt), database);
+        id[VersionOffset] = (byte)(0x80 | (id[VersionOffset] & 0x0F));
+        BinaryPrimitives.WriteInt32BigEndian(id.AsSpan(DatabaseOffset), database);
         return id;
     }
 
     /// <summary>Returns the logical database, or null for an instance of the first release, which doesn't send it.</summary>
-    public static int? DatabaseOf(ReadOnlySpan<byte> id) =>
-        id[VersionAt] >> 4 == 8 ? BinaryPrimitives.ReadInt32BigEndian(id[DatabaseAt..]) : null;
+    public static int? GetDatabase(ReadOnlySpan<byte> id) =>
+        id[VersionOffset] >> 4 == 8 ? BinaryPrimitives.ReadInt32BigEndian(id[DatabaseOffset..]) : null;
 }

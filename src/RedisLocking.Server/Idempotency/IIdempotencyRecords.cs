@@ -6,25 +6,25 @@ internal interface IIdempotencyRecords
 {
     /// <summary>Records the start of a request, unless a request with the same key has already started.</summary>
     /// <returns>The existing record, or null if the start was recorded.</returns>
-    Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken);
+    Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken);
 
     /// <summary>Returns the record of a request, or null if there is none.</summary>
     Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken);
 
     /// <summary>Replaces the record with the outcome, unless the record belongs to another request.</summary>
-    Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts);
+    Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl);
 
     /// <summary>Removes the record so that the outcome isn't replayed, unless the record belongs to another request.</summary>
-    Task ForgetAsync(RequestNote note);
+    Task RemoveAsync(RecordEntry entry);
 
     /// <summary>Removes the record unless its outcome has been written. A write of the outcome that arrives later is ignored.</summary>
-    Task CloseAsync(RequestNote note);
+    Task CloseAsync(RecordEntry entry);
 
-    /// <summary>Reduces the TTL of the record with this outcome to at most <paramref name="lasts"/>.</summary>
-    Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken);
+    /// <summary>Reduces the TTL of the record with this outcome to at most <paramref name="ttl"/>.</summary>
+    Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken);
 
-    /// <summary>Marks the key for the given time, which is at most <see cref="RecordTimes.Remembered"/>. An existing mark is never shortened.</summary>
-    Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken);
+    /// <summary>Marks the key for the given time, which is at most <see cref="RecordTimes.Retention"/>. An existing mark is never shortened.</summary>
+    Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken);
 
     Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken);
 }

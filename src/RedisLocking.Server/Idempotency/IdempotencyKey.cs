@@ -21,15 +21,15 @@ internal sealed class IdempotencyKey
     private IdempotencyKey(string caller, string key) => _record = new RecordKey($"{caller.Length}:{caller}{key}");
 
     /// <summary>Gets the key of the record in the store.</summary>
-    public string Place => _record.Place;
+    public string StorageKey => _record.Place;
 
     /// <summary>Returns the idempotency key of the request, or null if it has none.</summary>
-    public static IdempotencyKey? Of(HttpContext context)
+    public static IdempotencyKey? FromRequest(HttpContext context)
     {
         if (!context.Request.Headers.ContainsKey(Header))
             return null;
         return Find(context) is { } key
-            ? new IdempotencyKey(CallerOf(context), key)
+            ? new IdempotencyKey(GetCallerName(context), key)
             : throw ProblemException.BadRequest($"{Header} must be one value of 1 to {MaxLength} visible ASCII characters, for example a UUID.");
     }
 
@@ -37,19 +37,19 @@ internal sealed class IdempotencyKey
     /// Returns the key of the request scoped to one action, so that a client can send the same header with every request. Returns null if there is no valid
     /// key.
     /// </summary>
-    public static IdempotencyKey? Of(HttpContext context, string what) =>
-        Find(context) is { } key ? new IdempotencyKey(CallerOf(context), $"{key}\n{what}") : null;
+    public static IdempotencyKey? FromRequest(HttpContext context, string action) =>
+        Find(context) is { } key ? new IdempotencyKey(GetCallerName(context), $"{key}\n{action}") : null;
 
     /// <summary>Creates a key that doesn't depend on the header. All requests of a caller for the same action have the same key.</summary>
-    public static IdempotencyKey OfSame(HttpContext context, string what) => new(CallerOf(context), $"\n{what}");
+    public static IdempotencyKey ForAction(HttpContext context, string action) => new(GetCallerName(context), $"\n{action}");
 
-    private static string CallerOf(HttpContext context) => context.User.Identity?.Name ?? "";
+    private static string GetCallerName(HttpContext context) => context.User.Identity?.Name ?? "";
 
     // A key can't contain a line break, which therefore separates it from the action. The header value "" is treated as two characters, not as empty.
     private static string? Find(HttpContext context) => context.Request.Headers[Header] == TwoQuotes ? TwoQuotes : KeyHeader.Find(context.Request);
 
-    public byte[] Encrypt(ReadOnlySpan<byte> plain) => _record.Encrypt(plain);
+    public byte[] Encrypt(ReadOnlySpan<byte> plaintext) => _record.Encrypt(plaintext);
 
     /// <exception cref="CryptographicException">The record wasn't encrypted with this key.</exception>
-    public byte[] Decrypt(ReadOnlySpan<byte> sealedText) => _record.Decrypt(sealedText);
+    public byte[] Decrypt(ReadOnlySpan<byte> ciphertext) => _record.Decrypt(ciphertext);
 }

@@ -4,18 +4,18 @@ namespace RedisLocking.Server.Idempotency;
 internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempotencyRecords
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (byte[] Noted, DateTimeOffset Ends)> _records = new(StringComparer.Ordinal);
-    private int _tidyAt = 1_000;
+    private readonly Dictionary<string, (byte[] Value, DateTimeOffset ExpiresAt)> _records = new(StringComparer.Ordinal);
+    private int _cleanupThreshold = 1_000;
 
-    public Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
+    public Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
             var now = time.GetUtcNow();
-            if (_records.TryGetValue(note.Key, out var there) && there.Ends > now)
-                return Task.FromResult<byte[]?>(there.Noted);
-            _records[note.Key] = (note.Begun, now + lasts);
-            Tidy(now);
+            if (_records.TryGetValue(entry.Key, out var existing) && existing.ExpiresAt > now)
+                return Task.FromResult<byte[]?>(existing.Value);
+            _records[entry.Key] = (entry.StartValue, now + ttl);
+            RemoveExpired_NeedsGate(now);
             return Task.FromResult<byte[]?>(null);
         }
     }
@@ -23,77 +23,77 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
     public Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken)
     {
         lock (_gate)
-            return Task.FromResult(_records.TryGetValue(key, out var there) && there.Ends > time.GetUtcNow() ? there.Noted : null);
+            return Task.FromResult(_records.TryGetValue(key, out var existing) && existing.ExpiresAt > time.GetUtcNow() ? existing.Value : null);
     }
 
-    public Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
+    public Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
         lock (_gate)
         {
-            note.Outcome = outcome;
-            if (!IsOfAnother_NeedsGate(note))
-                _records[note.Key] = (outcome, time.GetUtcNow() + lasts);
+            entry.Outcome = outcome;
+            if (!BelongsToAnotherRequest_NeedsGate(entry))
+                _records[entry.Key] = (outcome, time.GetUtcNow() + ttl);
         }
 
         return Task.CompletedTask;
     }
 
-    public Task ForgetAsync(RequestNote note)
+    public Task RemoveAsync(RecordEntry entry)
     {
         lock (_gate)
         {
-            if (!IsOfAnother_NeedsGate(note))
-                _records.Remove(note.Key);
+            if (!BelongsToAnotherRequest_NeedsGate(entry))
+                _records.Remove(entry.Key);
         }
 
         return Task.CompletedTask;
     }
 
     // This store never fails, so an outcome that was sent has always been written.
-    public Task CloseAsync(RequestNote note) => note.Outcome is null ? ForgetAsync(note) : Task.CompletedTask;
+    public Task CloseAsync(RecordEntry entry) => entry.Outcome is null ? RemoveAsync(entry) : Task.CompletedTask;
 
-    public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken)
+    public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
-            var ends = time.GetUtcNow() + lasts;
-            if (_records.TryGetValue(outcome.Key, out var there) && there.Noted.AsSpan().StartsWith(outcome.Beginning) && there.Ends > ends)
-                _records[outcome.Key] = (there.Noted, ends);
+            var expiresAt = time.GetUtcNow() + ttl;
+            if (_records.TryGetValue(outcome.Key, out var existing) && existing.Value.AsSpan().StartsWith(outcome.Prefix) && existing.ExpiresAt > expiresAt)
+                _records[outcome.Key] = (existing.Value, expiresAt);
         }
 
         return Task.CompletedTask;
     }
 
-    public Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken)
+    public Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
             var now = time.GetUtcNow();
-            if (_records.GetValueOrDefault(MarkOf(key)).Ends < now + lasts)
-                _records[MarkOf(key)] = ([], now + lasts);
-            Tidy(now);
+            if (_records.GetValueOrDefault(GetMarkKey(key)).ExpiresAt < now + ttl)
+                _records[GetMarkKey(key)] = ([], now + ttl);
+            RemoveExpired_NeedsGate(now);
         }
 
         return Task.CompletedTask;
     }
 
-    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await FindAsync(MarkOf(key), cancellationToken) is not null;
+    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await FindAsync(GetMarkKey(key), cancellationToken) is not null;
 
-    private static string MarkOf(string key) => "mark:" + key;
+    private static string GetMarkKey(string key) => "mark:" + key;
 
-    private bool IsOfAnother_NeedsGate(RequestNote note) =>
-        _records.TryGetValue(note.Key, out var there)
-            && there.Ends > time.GetUtcNow()
-            && there.Noted != note.Begun
-            && there.Noted != note.Outcome;
+    private bool BelongsToAnotherRequest_NeedsGate(RecordEntry entry) =>
+        _records.TryGetValue(entry.Key, out var existing)
+            && existing.ExpiresAt > time.GetUtcNow()
+            && existing.Value != entry.StartValue
+            && existing.Value != entry.Outcome;
 
     /// <summary>Removes expired records whenever the count has doubled since the last cleanup.</summary>
-    private void Tidy(DateTimeOffset now)
+    private void RemoveExpired_NeedsGate(DateTimeOffset now)
     {
-        if (_records.Count < _tidyAt)
+        if (_records.Count < _cleanupThreshold)
             return;
-        foreach (var (key, _) in _records.Where(record => record.Value.Ends <= now).ToList())
+        foreach (var (key, _) in _records.Where(record => record.Value.ExpiresAt <= now).ToList())
             _records.Remove(key);
-        _tidyAt = Math.Max(1_000, 2 * _records.Count);
+        _cleanupThreshold = Math.Max(1_000, 2 * _records.Count);
     }
 }

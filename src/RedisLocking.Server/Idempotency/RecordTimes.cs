@@ -4,7 +4,7 @@ namespace RedisLocking.Server.Idempotency;
 internal static class RecordTimes
 {
     /// <summary>How long a duplicate request receives the first result. It's also the maximum lifetime of a mark.</summary>
-    public static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// How long a record is retained together with the mark that replaces it. Instances of released versions don't read marks, and the clients retry a

@@ -18,92 +18,92 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     private static readonly RedisScript Marked = Load("Idempotency/marked.lua");
 
     // The number of sets at each level in each of the 16 hash slots. Together, they store about 60 million marks in Redis's compact encoding.
-    private static readonly int[] SetsOfLevels = [1, 32, 1024, 32768];
+    private static readonly int[] SetsPerLevel = [1, 32, 1024, 32768];
 
     // This is longer than a packet of an abandoned call can remain in the network.
     private static readonly TimeSpan WithdrawalTtl = TimeSpan.FromMinutes(10);
 
-    public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
+    public async Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
     {
-        var hasBegun = false;
+        var isRecorded = false;
         try
         {
-            var other = (byte[]?)await RunAsync(Write, note, [note.Begun, note.Begun, Milliseconds(lasts)], cancellationToken);
-            hasBegun = other is null;
-            return other;
+            var existing = (byte[]?)await RunAsync(Write, entry, [entry.StartValue, entry.StartValue, ToMilliseconds(ttl)], cancellationToken);
+            isRecorded = existing is null;
+            return existing;
         }
         finally
         {
             // If the write arrived late, a retry would see this request as in progress. The response doesn't depend on the removal, so it isn't awaited.
-            if (!hasBegun && note.MayArriveLate)
-                _ = cleanups.RunForRecordAsync("The removal of the record of a failed request", lasts, () => ForgetAsync(note));
+            if (!isRecorded && entry.MayArriveLate)
+                _ = cleanups.RunForRecordAsync("The removal of the record of a failed request", ttl, () => RemoveAsync(entry));
         }
     }
 
     public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) =>
-        (byte[]?)await RunAsync(Read, [PlaceOf(key)], [], cancellationToken);
+        (byte[]?)await RunAsync(Read, [GetRecordKey(key)], [], cancellationToken);
 
-    public Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
+    public Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
-        note.Outcome = outcome;
-        return RunAsync(Write, note, [note.Begun, outcome, Milliseconds(lasts)], CancellationToken.None);
+        entry.Outcome = outcome;
+        return RunAsync(Write, entry, [entry.StartValue, outcome, ToMilliseconds(ttl)], CancellationToken.None);
     }
 
-    public Task ForgetAsync(RequestNote note) => WithdrawAsync(note, note.Outcome ?? note.Begun);
+    public Task RemoveAsync(RecordEntry entry) => WithdrawAsync(entry, entry.Outcome ?? entry.StartValue);
 
-    public Task CloseAsync(RequestNote note) => WithdrawAsync(note, note.Begun);
+    public Task CloseAsync(RecordEntry entry) => WithdrawAsync(entry, entry.StartValue);
 
-    public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) =>
-        RunAsync(Shorten, [PlaceOf(outcome.Key)], [outcome.Beginning, Milliseconds(lasts)], cancellationToken);
+    public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) =>
+        RunAsync(Shorten, [GetRecordKey(outcome.Key)], [outcome.Prefix, ToMilliseconds(ttl)], cancellationToken);
 
-    public Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken)
+    public Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken)
     {
-        var (sets, mark) = MarkOf(key);
-        return RunAsync(Mark, sets, [mark, Milliseconds(lasts), Milliseconds(RecordTimes.Remembered)], cancellationToken);
+        var (sets, mark) = GetMark(key);
+        return RunAsync(Mark, sets, [mark, ToMilliseconds(ttl), ToMilliseconds(RecordTimes.Retention)], cancellationToken);
     }
 
     public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken)
     {
-        var (sets, mark) = MarkOf(key);
+        var (sets, mark) = GetMark(key);
         return (bool)await RunAsync(Marked, sets, [mark], cancellationToken);
     }
 
     /// <summary>
     /// Returns the sets and the mark of a key. A mark has 64 bits and is compared with a few hundred others, so about one in 10^16 requests collides.
     /// </summary>
-    private (RedisKey[] Sets, byte[] Mark) MarkOf(string key)
+    private (RedisKey[] Sets, byte[] Mark) GetMark(string key)
     {
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes(key));
         var slot = digest[0] % 16;
         var number = BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1));
         var prefix = $"{connection.KeyPrefix}:service:marks1:{{{slot:x}}}";
-        return ([.. SetsOfLevels.Select((sets, level) => (RedisKey)$"{prefix}:{level:x}:{number % sets:x}")], digest[^8..]);
+        return ([.. SetsPerLevel.Select((sets, level) => (RedisKey)$"{prefix}:{level:x}:{number % sets:x}")], digest[^8..]);
     }
 
-    private Task<RedisResult> WithdrawAsync(RequestNote note, byte[] alsoRemoved) =>
-        RunAsync(Withdraw, note, [note.Begun, alsoRemoved, note.MayArriveLate ? Milliseconds(WithdrawalTtl) : 0], CancellationToken.None);
+    private Task<RedisResult> WithdrawAsync(RecordEntry entry, byte[] alsoRemoved) =>
+        RunAsync(Withdraw, entry, [entry.StartValue, alsoRemoved, entry.MayArriveLate ? ToMilliseconds(WithdrawalTtl) : 0], CancellationToken.None);
 
-    private async Task<RedisResult> RunAsync(RedisScript script, RequestNote note, RedisValue[] arguments, CancellationToken cancellationToken)
+    private async Task<RedisResult> RunAsync(RedisScript script, RecordEntry entry, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         // The record's key has no hash tag. Using it as the tag of the withdrawal key puts both in the same hash slot.
-        var place = PlaceOf(note.Key);
-        var call = connection.Scripts.CreateCall(script, place, $"{connection.KeyPrefix}:service:withdrawn:{{{place}}}:{note.Id:N}");
+        var recordKey = GetRecordKey(entry.Key);
+        var call = connection.Scripts.CreateCall(script, recordKey, $"{connection.KeyPrefix}:service:withdrawn:{{{recordKey}}}:{entry.Id:N}");
         try
         {
             return await call.RunAsync(arguments, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         finally
         {
-            note.MayArriveLate |= call.MayHaveRun;
+            entry.MayArriveLate |= call.MayHaveRun;
         }
     }
 
     private async Task<RedisResult> RunAsync(RedisScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken) =>
         await connection.Scripts.CreateCall(script, keys).RunAsync(arguments, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    private string PlaceOf(string key) => $"{connection.KeyPrefix}:service:idempotency:{key}";
+    private string GetRecordKey(string key) => $"{connection.KeyPrefix}:service:idempotency:{key}";
 
-    private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
+    private static long ToMilliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
 
     private static RedisScript Load(string file) => RedisScript.LoadFrom(typeof(RedisIdempotencyRecords).Assembly, file);
 }

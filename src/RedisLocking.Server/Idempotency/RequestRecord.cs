@@ -12,21 +12,21 @@ namespace RedisLocking.Server.Idempotency;
 /// <param name="records">The store.</param>
 /// <param name="key">The key of the request.</param>
 /// <param name="name">The lock.</param>
-/// <param name="begun">The content of the record until the request has an outcome.</param>
-internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey key, LockName name, byte[] begun)
+/// <param name="startValue">The content of the record until the request has an outcome.</param>
+internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey key, LockName name, byte[] startValue)
 {
-    private readonly RequestNote _note = new(key.Place, key.Encrypt(begun));
+    private readonly RecordEntry _entry = new(key.StorageKey, key.Encrypt(startValue));
 
     /// <summary>Gets the outcome that <see cref="TryFinishAsync"/> has written.</summary>
-    public StoredOutcome Outcome => StoredOutcome.Of(key.Place, _note.Outcome ?? throw new InvalidOperationException("The request has no outcome."));
+    public StoredOutcome Outcome => StoredOutcome.Create(key.StorageKey, _entry.Outcome ?? throw new InvalidOperationException("The request has no outcome."));
 
     /// <summary>Records the start of the request, unless a request with the same key has already started.</summary>
     /// <returns>Whether the request is a duplicate, and the existing record, which is null if it's empty or unreadable.</returns>
-    public async Task<(bool IsRepeated, T? Earlier)> BeginAsync<T>(
-        JsonTypeInfo<T> json, TimeSpan lasts, string ifUnavailable, CancellationToken cancellationToken)
+    public async Task<(bool IsDuplicate, T? Previous)> BeginAsync<T>(
+        JsonTypeInfo<T> json, TimeSpan ttl, string ifUnavailable, CancellationToken cancellationToken)
         where T : class
     {
-        var stored = await RequireAsync(records.BeginAsync(_note, lasts, cancellationToken), ifUnavailable);
+        var stored = await RequireAsync(records.BeginAsync(_entry, ttl, cancellationToken), ifUnavailable);
         return stored is null ? (false, null) : (true, Read(stored, json));
     }
 
@@ -35,47 +35,47 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     public async Task<T?> FindAsync<T>(JsonTypeInfo<T> json, string ifUnavailable, CancellationToken cancellationToken)
         where T : class
     {
-        var stored = await RequireAsync(records.FindAsync(key.Place, cancellationToken), ifUnavailable);
+        var stored = await RequireAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
         return stored is null ? null : Read(stored, json);
     }
 
     public Task<bool> IsMarkedAsync(string ifUnavailable, CancellationToken cancellationToken) =>
-        RequireAsync(records.IsMarkedAsync(key.Place, cancellationToken), ifUnavailable);
+        RequireAsync(records.IsMarkedAsync(key.StorageKey, cancellationToken), ifUnavailable);
 
     /// <summary>Marks the request as finished. Returns the exception if the store is unavailable.</summary>
     public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
-        TryAsync(records.MarkAsync(key.Place, RecordTimes.Remembered, cancellationToken));
+        TryAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
 
     public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken) =>
-        await RequireAsync(records.FindAsync(key.Place, cancellationToken), ifUnavailable) is not null;
+        await RequireAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable) is not null;
 
-    public Task<Exception?> TryBeginAsync(TimeSpan lasts, CancellationToken cancellationToken) => TryAsync(records.BeginAsync(_note, lasts, cancellationToken));
+    public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) => TryAsync(records.BeginAsync(_entry, ttl, cancellationToken));
 
-    public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan lasts) =>
-        TryAsync(records.FinishAsync(_note, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json)), lasts));
+    public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan ttl) =>
+        TryAsync(records.FinishAsync(_entry, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json)), ttl));
 
     /// <summary>
     /// Removes the record, and retries in the background if the store is unavailable. Until then, a duplicate request sees this one as in progress.
     /// </summary>
     /// <param name="cleanups">Retries the removal.</param>
-    /// <param name="lasts">The time after which the record has expired.</param>
-    public Task ForgetAsync(Cleanups cleanups, TimeSpan lasts) =>
-        cleanups.RunForRecordAsync($"The removal of the record of a request for lock '{name}'", lasts, () => records.ForgetAsync(_note));
+    /// <param name="ttl">The time after which the record has expired.</param>
+    public Task RemoveAsync(Cleanups cleanups, TimeSpan ttl) =>
+        cleanups.RunForRecordAsync($"The removal of the record of a request for lock '{name}'", ttl, () => records.RemoveAsync(_entry));
 
     /// <summary>Determines conclusively whether a failed <see cref="TryFinishAsync"/> wrote the outcome. If it didn't, the record is removed.</summary>
-    public async Task<bool> HasFinishedAfterAllAsync()
+    public async Task<bool> ConfirmOutcomeAsync()
     {
-        await records.CloseAsync(_note);
-        var stored = await records.FindAsync(key.Place, CancellationToken.None);
-        return stored is not null && stored.AsSpan().SequenceEqual(_note.Outcome);
+        await records.CloseAsync(_entry);
+        var stored = await records.FindAsync(key.StorageKey, CancellationToken.None);
+        return stored is not null && stored.AsSpan().SequenceEqual(_entry.Outcome);
     }
 
-    private T? Read<T>(byte[] noted, JsonTypeInfo<T> json)
+    private T? Read<T>(byte[] stored, JsonTypeInfo<T> json)
         where T : class
     {
         try
         {
-            return key.Decrypt(noted) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, json) : null;
+            return key.Decrypt(stored) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, json) : null;
         }
         catch (Exception failure) when (failure is CryptographicException or JsonException)
         {

@@ -17,8 +17,8 @@ internal sealed record JobAnswer(
     string Name, DateTimeOffset Now, DateTimeOffset? LastStarted, int Attempts, DateTimeOffset? LastCompleted, DateTimeOffset? LastSuccess,
     SchedulerAnswer? StartedBy)
 {
-    public static JobAnswer Of(LockName name, JobStatus status) =>
-        new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess, SchedulerAnswer.Of(status.StartedBy));
+    public static JobAnswer From(LockName name, JobStatus status) =>
+        new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess, SchedulerAnswer.From(status.StartedBy));
 }
 
 /// <summary>The application that starts a job, and its schedule.</summary>
@@ -27,7 +27,7 @@ internal sealed record JobAnswer(
 /// <param name="Schedule">The cron expression and time zone, or null if they weren't specified.</param>
 internal sealed record SchedulerAnswer(string Application, string? Environment, string? Schedule)
 {
-    public static SchedulerAnswer? Of(JobScheduler? scheduler) =>
+    public static SchedulerAnswer? From(JobScheduler? scheduler) =>
         scheduler is null ? null : new(scheduler.Application, scheduler.Environment, scheduler.Schedule);
 }
 
@@ -45,7 +45,7 @@ internal sealed record JobStartAnswer
     [AllowedValues(AlreadyCompleted, Superseded, GivenUp)]
     public string? Outcome { get; init; }
 
-    public static JobStartAnswer Of(JobStart start) => start.Refusal switch
+    public static JobStartAnswer From(JobStart start) => start.Rejection switch
     {
         null => new() { Attempt = start.Attempt },
         JobOutcome.AlreadyCompleted => new() { Outcome = AlreadyCompleted },

@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Jobs;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal partial record OccurrenceBody
 {
-    public const string Form = "a time in ISO 8601 with its offset, such as \"2030-01-31T03:00:00Z\"";
+    public const string ExpectedFormat = "a time in ISO 8601 with its offset, such as \"2030-01-31T03:00:00Z\"";
 
     // An offset is required, because the time would otherwise depend on the time zone of the service instance.
     private static readonly string[] Formats =
@@ -28,15 +28,15 @@ internal partial record OccurrenceBody
     /// <exception cref="ProblemException">The occurrence isn't a valid time with an offset.</exception>
     public DateTimeOffset ReadOccurrence()
     {
-        var text = Nanoseconds().Replace(Occurrence?.Trim().ToUpperInvariant() ?? "", "");
+        var text = ExtraDecimals().Replace(Occurrence?.Trim().ToUpperInvariant() ?? "", "");
         return DateTimeOffset.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time
-            : throw ProblemException.BadRequest($"occurrence must be {Form}.");
+            : throw ProblemException.BadRequest($"occurrence must be {ExpectedFormat}.");
     }
 
     // Matches the decimals after the seventh. Go and Java write nine decimals, but .NET parses only seven.
     [GeneratedRegex(@"(?<=\.[0-9]{7})[0-9]+", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
-    private static partial Regex Nanoseconds();
+    private static partial Regex ExtraDecimals();
 }
 
 /// <summary>The request to run an occurrence.</summary>

@@ -22,72 +22,72 @@ internal static class JobEndpoints
     {
         var routes = api.MapGroup("").WithTags("Jobs");
         routes.MapGet("/jobs/{**name}", FindAsync).WithName("getJob").RequireAuthorization(LockOrRead)
-            .WithSummary("Returns the progress of a job, even if it has never run.").Produces<JobAnswer>().Problems(StatusCodes.Status400BadRequest);
+            .WithSummary("Returns the progress of a job, even if it has never run.").Produces<JobAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
 
-        var held = routes.MapGroup("/leases/{lease}/job").RequireAuthorization(Scopes.Lock)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
-        held.MapPost("/begin", BeginAsync).WithName("beginJob").WithMetadata(new QueryNames("application", "schedule"))
+        var leaseRoutes = routes.MapGroup("/leases/{lease}/job").RequireAuthorization(Scopes.Lock)
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
+        leaseRoutes.MapPost("/begin", BeginAsync).WithName("beginJob").WithMetadata(new QueryNames("application", "schedule"))
             .WithSummary("Starts an attempt to run an occurrence, unless it must not run.").WithDescription("A retry of the request receives the same attempt.")
             .Accepts<BeginJobBody>("application/json").Produces<JobStartAnswer>()
-            .Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
-        held.MapPost("/complete", CompleteAsync).WithName("completeJob")
+            .ProducesProblems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
+        leaseRoutes.MapPost("/complete", CompleteAsync).WithName("completeJob")
             .WithSummary("Records an occurrence as complete, if the lease still holds the mutex.")
             .WithDescription("After a `503`, retry while the lease is valid.")
             .Accepts<OccurrenceBody>("application/json").Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
-        held.MapPost("/cancel", CancelAsync).WithName("cancelJob")
+            .ProducesProblems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
+        leaseRoutes.MapPost("/cancel", CancelAsync).WithName("cancelJob")
             .WithSummary("Cancels an attempt that was interrupted, so that it doesn't count toward the maximum.")
             .Accepts<CancelJobBody>("application/json").Produces(StatusCodes.Status204NoContent);
     }
 
     private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks)
     {
-        if (!context.User.MayUse(requested.Name.Value))
-            return ServiceProblems.OtherPrefix();
-        var status = await JobRecords.Of(locks).ReadAsync(requested.Name, context.RequestAborted);
-        return TypedResults.Ok(JobAnswer.Of(requested.Name, status));
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        var status = await JobRecords.From(locks).ReadAsync(requested.Name, context.RequestAborted);
+        return TypedResults.Ok(JobAnswer.From(requested.Name, status));
     }
 
     // The scheduler is in the query, because an instance of an earlier version would reject a body with additional properties.
     private static async Task<IResult> BeginAsync(
         HttpContext context, string lease, string? application, string? schedule, ILockProvider locks, LockEvents events)
     {
-        var found = FindMutex(context, locks, lease);
+        var detachedLease = FindMutex(context, locks, lease);
         var scheduler = ReadScheduler(application, schedule);
-        const string expectedBody = $"a JSON object with occurrence, {OccurrenceBody.Form}, and optionally maxAttempts, an integer";
-        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.BeginJobBody, expectedBody);
+        const string expectedBody = $"a JSON object with occurrence, {OccurrenceBody.ExpectedFormat}, and optionally maxAttempts, an integer";
+        var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.BeginJobBody, expectedBody);
         var occurrence = body.ReadOccurrence();
-        var maxAttempts = Positive("maxAttempts", body.MaxAttempts ?? JobOptions.DefaultMaxAttempts);
+        var maxAttempts = RequirePositive("maxAttempts", body.MaxAttempts ?? JobOptions.DefaultMaxAttempts);
         try
         {
             var start = await WriteAsync(
-                context, locks, found.Name,
-                records => records.BeginAsync(JobLease.Of(found), occurrence, maxAttempts, scheduler, context.RequestAborted));
-            return TypedResults.Ok(JobStartAnswer.Of(start));
+                context, locks, detachedLease.Name,
+                records => records.BeginAsync(JobLease.From(detachedLease), occurrence, maxAttempts, scheduler, context.RequestAborted));
+            return TypedResults.Ok(JobStartAnswer.From(start));
         }
         catch (LockLostException)
         {
-            return events.Gone(found);
+            return events.ReportAndReturnGone(detachedLease);
         }
     }
 
     private static async Task<IResult> CompleteAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var found = FindMutex(context, locks, lease);
-        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.Form}");
+        var detachedLease = FindMutex(context, locks, lease);
+        var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.ExpectedFormat}");
         var occurrence = body.ReadOccurrence();
 
         // The job has run, so record it even if the client disconnects.
         var isRecorded = await WriteAsync(
-            context, locks, found.Name, records => records.CompleteAsync(JobLease.Of(found), occurrence, CancellationToken.None));
-        return isRecorded ? TypedResults.NoContent() : events.Gone(found);
+            context, locks, detachedLease.Name, records => records.CompleteAsync(JobLease.From(detachedLease), occurrence, CancellationToken.None));
+        return isRecorded ? TypedResults.NoContent() : events.ReportAndReturnGone(detachedLease);
     }
 
     private static async Task<IResult> CancelAsync(HttpContext context, string lease, ILockProvider locks)
     {
-        var found = FindMutex(context, locks, lease);
-        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, an integer");
-        await JobRecords.Of(locks).CancelAsync(JobLease.Of(found), Positive("attempt", body.Attempt), CancellationToken.None);
+        var detachedLease = FindMutex(context, locks, lease);
+        var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, an integer");
+        await JobRecords.From(locks).CancelAsync(JobLease.From(detachedLease), RequirePositive("attempt", body.Attempt), CancellationToken.None);
         return TypedResults.NoContent();
     }
 
@@ -97,10 +97,10 @@ internal static class JobEndpoints
     /// </summary>
     private static async Task<T> WriteAsync<T>(HttpContext context, ILockProvider locks, LockName name, Func<IJobRecords, ValueTask<T>> write)
     {
-        var records = JobRecords.Of(locks);
+        var records = JobRecords.From(locks);
         var reserve = context.RequestServices.GetService<LockReserve>();
         var needsAdmission = reserve is not null && await records.ReadAsync(name, CancellationToken.None) is { LastStarted: null };
-        using var admitted = needsAdmission ? await reserve!.AdmitAsync(new Growth(Growth.OfKey(name.Value)), context.RequestAborted) : null;
+        using var admitted = needsAdmission ? await reserve!.AdmitAsync(new Growth(Growth.EstimateForKey(name.Value)), context.RequestAborted) : null;
         try
         {
             return await write(records);
@@ -113,11 +113,11 @@ internal static class JobEndpoints
 
     private static IDetachedLease FindMutex(HttpContext context, ILockProvider locks, string lease)
     {
-        var found = LeaseEndpoints.Find(locks, lease, "The path does not contain the handle of a lease.");
-        if (!context.User.MayUse(found.Name.Value))
-            throw ProblemException.OtherPrefix();
-        return found.Parts.Count == 0 && KindSuffix.TypeOf(found.LeaseId) == LockType.Mutex
-            ? found
+        var detachedLease = LeaseEndpoints.Find(locks, lease, "The path does not contain the handle of a lease.");
+        if (!context.User.CanAccess(detachedLease.Name.Value))
+            throw ProblemException.NameNotAllowed();
+        return detachedLease.Parts.Count == 0 && KindSuffix.GetLockType(detachedLease.LeaseId) == LockType.Mutex
+            ? detachedLease
             : throw ProblemException.BadRequest("A job requires the lease of one mutex. Acquire the lock with the job's name, without mode or permits.");
     }
 
@@ -129,11 +129,11 @@ internal static class JobEndpoints
         {
             return new JobScheduler(application) { Schedule = schedule };
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException exception)
         {
-            throw ProblemException.BadRequest(mistake);
+            throw ProblemException.BadRequest(exception);
         }
     }
 
-    private static int Positive(string field, int number) => number >= 1 ? number : throw ProblemException.BadRequest($"{field} must be 1 or more.");
+    private static int RequirePositive(string field, int number) => number >= 1 ? number : throw ProblemException.BadRequest($"{field} must be 1 or more.");
 }

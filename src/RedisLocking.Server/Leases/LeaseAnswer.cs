@@ -24,15 +24,15 @@ internal sealed record LeaseAnswer(
 }
 
 /// <summary>Creates the responses that contain a lease.</summary>
-internal static class LeaseAnswers
+internal static class LeaseResponses
 {
-    public static IResult Created(HttpContext context, LeaseAnswer answer)
+    public static IResult Created(HttpContext context, LeaseAnswer response)
     {
         var options = context.RequestServices.GetRequiredService<IOptions<ServiceOptions>>().Value;
-        var pathBase = PublicPath.Of(context.Request, options.PathBase);
-        return TypedResults.Created($"{pathBase}/v1/leases/{answer.Lease!.Value}", answer);
+        var pathBase = PublicPath.GetPrefix(context.Request, options.PathBase);
+        return TypedResults.Created($"{pathBase}/v1/leases/{response.Lease!.Value}", response);
     }
 
-    public static IResult Ok(IDetachedLease lease, TimeSpan left) =>
-        TypedResults.Ok(new LeaseAnswer(Lease: null, lease.Name.Value, lease.Owner, lease.FencingToken, left.TotalSeconds));
+    public static IResult Ok(IDetachedLease lease, TimeSpan remaining) =>
+        TypedResults.Ok(new LeaseAnswer(Lease: null, lease.Name.Value, lease.Owner, lease.FencingToken, remaining.TotalSeconds));
 }

@@ -10,7 +10,7 @@ internal static class LeaseEndpoints
     public static void MapLeases(this IEndpointRouteBuilder routes)
     {
         var leases = routes.MapGroup("/leases/{lease}").WithTags("Leases").RequireAuthorization(Scopes.Lock)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone);
         leases.MapGet("", CheckAsync).WithName("getLease").WithSummary("Returns the remaining time of a lease.").Produces<LeaseAnswer>();
         leases.MapPut("", RenewAsync).WithName("renewLease").WithSummary("Renews a lease, which resets its TTL.")
             .WithDescription("A `410` is final: stop the work, because another caller might hold the lock. After a `503`, retry until the TTL has elapsed.")
@@ -20,52 +20,52 @@ internal static class LeaseEndpoints
 
     private static async Task<IResult> CheckAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var found = Find(locks, lease);
-        if (!context.User.MayUse(found.Name.Value))
-            return ServiceProblems.OtherPrefix();
-        var remaining = await found.CheckAsync(context.RequestAborted);
-        return remaining is null ? events.Gone(found) : LeaseAnswers.Ok(found, remaining.Value);
+        var detachedLease = Find(locks, lease);
+        if (!context.User.CanAccess(detachedLease.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        var remaining = await detachedLease.CheckAsync(context.RequestAborted);
+        return remaining is null ? events.ReportAndReturnGone(detachedLease) : LeaseResponses.Ok(detachedLease, remaining.Value);
     }
 
     private static async Task<IResult> RenewAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var found = Find(locks, lease);
-        if (!context.User.MayUse(found.Name.Value))
-            return ServiceProblems.OtherPrefix();
-        var isRenewed = await found.RenewAsync(context.RequestAborted);
-        return isRenewed ? LeaseAnswers.Ok(found, found.Ttl) : events.Gone(found);
+        var detachedLease = Find(locks, lease);
+        if (!context.User.CanAccess(detachedLease.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        var isRenewed = await detachedLease.RenewAsync(context.RequestAborted);
+        return isRenewed ? LeaseResponses.Ok(detachedLease, detachedLease.Ttl) : events.ReportAndReturnGone(detachedLease);
     }
 
     private static async Task<IResult> ReleaseAsync(
-        HttpContext context, string lease, ILockProvider locks, RepeatableRelease release, LockEvents events, TimeProvider time)
+        HttpContext context, string lease, ILockProvider locks, IdempotentRelease release, LockEvents events, TimeProvider time)
     {
-        var found = Find(locks, lease);
-        if (!context.User.MayUse(found.Name.Value))
-            return ServiceProblems.OtherPrefix();
-        var wasHeld = await release.ReleaseAsync(context, new LeaseHandle(lease), found);
+        var detachedLease = Find(locks, lease);
+        if (!context.User.CanAccess(detachedLease.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        var wasHeld = await release.ReleaseAsync(context, new LeaseHandle(lease), detachedLease);
         if (!wasHeld)
-            return events.Gone(found);
-        events.ReportReleased(found, time.GetUtcNow());
+            return events.ReportAndReturnGone(detachedLease);
+        events.ReportReleased(detachedLease, time.GetUtcNow());
         return TypedResults.NoContent();
     }
 
     /// <summary>Returns the lease that a handle refers to.</summary>
     /// <param name="locks">The locks.</param>
     /// <param name="lease">The handle.</param>
-    /// <param name="mistake">The error message for an invalid handle, which specifies where the request contains the handle.</param>
+    /// <param name="errorMessage">The error message for an invalid handle, which specifies where the request contains the handle.</param>
     /// <exception cref="ProblemException">The handle is invalid.</exception>
-    public static IDetachedLease Find(ILockProvider locks, string lease, string mistake = "The path does not end with the handle of a lease.")
+    public static IDetachedLease Find(ILockProvider locks, string lease, string errorMessage = "The path does not end with the handle of a lease.")
     {
         try
         {
-            return LeaseHandle.TryParse(lease, null, out var handle) ? locks.Attach(handle) : throw Unreadable(mistake);
+            return LeaseHandle.TryParse(lease, null, out var handle) ? locks.Attach(handle) : throw CreateInvalidHandleException(errorMessage);
         }
         catch (ArgumentException)
         {
-            throw Unreadable(mistake);
+            throw CreateInvalidHandleException(errorMessage);
         }
     }
 
-    private static ProblemException Unreadable(string mistake) =>
-        ProblemException.BadRequest($"{mistake} It might have been truncated or modified.");
+    private static ProblemException CreateInvalidHandleException(string errorMessage) =>
+        ProblemException.BadRequest($"{errorMessage} It might have been truncated or modified.");
 }

@@ -14,7 +14,7 @@ namespace RedisLocking.Server.Leases;
 internal sealed class LossCounter(
     LostLeases lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
 {
-    private const int CallsAtOnce = 100;
+    private const int MaxConcurrentCalls = 100;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -23,30 +23,30 @@ internal sealed class LossCounter(
         using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            foreach (var leases in lost.Decide().Chunk(CallsAtOnce))
+            foreach (var leases in lost.CollectLost().Chunk(MaxConcurrentCalls))
                 await Task.WhenAll(leases.Select(lease => CountAsync(lease, stoppingToken)));
         }
     }
 
-    private async Task CountAsync(LostLease lease, CancellationToken stopping)
+    private async Task CountAsync(LostLease lease, CancellationToken cancellationToken)
     {
-        if (!await IsFirstAsync(lease, stopping))
+        if (!await IsFirstAsync(lease, cancellationToken))
             return;
-        metrics.Lost(LeaseKind.Of(lease.Id), lease.Reason);
+        metrics.Lost(LeaseKind.GetTagValue(lease.Id), lease.Reason);
         logger.LeaseLost(lease.Id, lease.Name, lease.Owner, lease.Reason);
     }
 
-    private async Task<bool> IsFirstAsync(LostLease lease, CancellationToken stopping)
+    private async Task<bool> IsFirstAsync(LostLease lease, CancellationToken cancellationToken)
     {
         // Hash the lease ID, because it contains the owner label, and braces in the label would act as a hash tag.
         var key = $"lost:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Id)), 0, 16)}";
         try
         {
             // The record arbitrates between instances that detect the loss concurrently. The mark stops instances that detect it later.
-            var other = await records.BeginAsync(new RequestNote(key, Guid.NewGuid().ToByteArray()), RecordTimes.Overlap, stopping);
-            if (other is not null || await records.IsMarkedAsync(key, stopping))
+            var existing = await records.BeginAsync(new RecordEntry(key, Guid.NewGuid().ToByteArray()), RecordTimes.Overlap, cancellationToken);
+            if (existing is not null || await records.IsMarkedAsync(key, cancellationToken))
                 return false;
-            await records.MarkAsync(key, RecordTimes.Remembered, stopping);
+            await records.MarkAsync(key, RecordTimes.Retention, cancellationToken);
             return true;
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)

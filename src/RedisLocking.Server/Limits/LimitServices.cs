@@ -12,7 +12,7 @@ namespace RedisLocking.Server.Limits;
 internal static class LimitServices
 {
     /// <summary>The default maximum body size. 16 KB is about twenty times the size of an acquire request.</summary>
-    public const long MaxBodySize = BodyMemory.Small;
+    public const long MaxBodySize = BodyMemory.SmallBodySize;
 
     /// <summary>The maximum size that Kestrel reads ahead. With its default of 1 MB, the body of a queued request would be in memory.</summary>
     public const long MaxBufferSize = 64 * 1024;
@@ -22,27 +22,27 @@ internal static class LimitServices
     /// </summary>
     public const string SignInPath = "/v1/service";
 
-    private static readonly TimeSpan Replenishment = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReplenishmentPeriod = TimeSpan.FromMilliseconds(100);
 
     public static void AddLimits(this IServiceCollection services)
     {
         services.AddSingleton<WaiterLimit>();
         services.AddSingleton<SlowClients>();
         services.AddSingleton(provider => new BodyMemory(provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<SlowClients>()));
-        services.AddHostedService<MemoryReturn>();
+        services.AddHostedService<IdleMemoryTrimmer>();
         services.AddRateLimiter(limiter =>
         {
             limiter.RejectionStatusCode = StatusCodes.Status429TooManyRequests;
             limiter.OnRejected = (rejected, _) =>
             {
-                ServiceProblems.SetRetryAfter(rejected.HttpContext, ServiceProblems.UsualPause);
+                ServiceProblems.SetRetryAfter(rejected.HttpContext, ServiceProblems.DefaultRetryAfter);
                 return ValueTask.CompletedTask;
             };
         });
         services.AddOptions<RateLimiterOptions>().Configure<IOptions<ServiceOptions>>((limiter, service) =>
         {
             var perSecond = service.Value.RequestsPerSecond;
-            limiter.GlobalLimiter = PartitionedRateLimiter.Create<HttpContext, (string? Key, IPAddress? Address)>(context => PartitionOf(context, perSecond));
+            limiter.GlobalLimiter = PartitionedRateLimiter.Create<HttpContext, (string? Key, IPAddress? Address)>(context => GetPartition(context, perSecond));
         });
     }
 
@@ -50,20 +50,20 @@ internal static class LimitServices
     /// Returns the rate limit partition of a request. Each API key has a separate limit. Unauthenticated callers share a much lower limit for each IP
     /// address, because they're denied anyway.
     /// </summary>
-    private static RateLimitPartition<(string? Key, IPAddress? Address)> PartitionOf(HttpContext context, int perSecond)
+    private static RateLimitPartition<(string? Key, IPAddress? Address)> GetPartition(HttpContext context, int perSecond)
     {
         if (context.User.Identity is { IsAuthenticated: true, Name: { } key })
-            return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((key, null), _ => Bucket(perSecond));
+            return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((key, null), _ => CreateBucketOptions(perSecond));
         if (context.Request.Path.Equals(SignInPath, StringComparison.OrdinalIgnoreCase))
             return RateLimitPartition.GetNoLimiter<(string?, IPAddress?)>((null, null));
         var address = context.Connection.RemoteIpAddress;
-        return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((null, address), _ => Bucket(Math.Max(10, perSecond / 100)));
+        return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((null, address), _ => CreateBucketOptions(Math.Max(10, perSecond / 100)));
     }
 
-    private static TokenBucketRateLimiterOptions Bucket(int perSecond) => new()
+    private static TokenBucketRateLimiterOptions CreateBucketOptions(int perSecond) => new()
     {
         TokenLimit = perSecond,
         TokensPerPeriod = Math.Max(1, perSecond / 10),
-        ReplenishmentPeriod = Replenishment,
+        ReplenishmentPeriod = ReplenishmentPeriod,
     };
 }

@@ -19,7 +19,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     private readonly Lock _gate = new();
     private int _count;
     private long _bytes;
-    private long _refused;
+    private long _rejected;
 
     public WaiterLimit(IOptions<ServiceOptions> options)
         : this(options.Value.MaxWaiting, (long)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes * HeapFraction))
@@ -30,7 +30,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>Gets the number of rejected requests.</summary>
-    public long Refused => Interlocked.Read(ref _refused);
+    public long Rejected => Interlocked.Read(ref _rejected);
 
     /// <summary>Gets a cancellation token that is canceled when the service shuts down.</summary>
     public CancellationToken Closing => _closing.Token;
@@ -47,12 +47,12 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     /// <summary>Counts a request that wasn't admitted, and returns its 429 response.</summary>
     public IResult Reject(HttpContext context)
     {
-        Interlocked.Increment(ref _refused);
+        Interlocked.Increment(ref _rejected);
 
         // An idle connection also retains memory, which no limit would count.
         if (HttpProtocol.IsHttp11(context.Request.Protocol))
             context.Response.Headers.Connection = "close";
-        return ServiceProblems.TooManyWait(context, maxCount);
+        return ServiceProblems.TooManyWaiters(context, maxCount);
     }
 
     /// <summary>Cancels all current and future waits.</summary>

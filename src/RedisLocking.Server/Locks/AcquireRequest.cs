@@ -10,7 +10,7 @@ internal sealed record AcquireRequest
     /// <summary>The format of durations in the OpenAPI document. The service also accepts some other common formats.</summary>
     public const string DurationPattern = "^[0-9]*[.]?[0-9]+(ms|s|m|h)$";
 
-    public static readonly AcquireRequest Nothing = new();
+    public static readonly AcquireRequest Default = new();
 
     /// <summary>
     /// How long the lease is valid after it's acquired or renewed, from 100ms to 24h. Default: 30s, unless the service is configured otherwise.

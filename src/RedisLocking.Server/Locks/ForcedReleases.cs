@@ -14,33 +14,33 @@ internal sealed class ForcedReleases(
     ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
 {
     /// <summary>How long a response is replayed. Proxies retry immediately, whereas an operator takes longer to force-release the next holder.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReplayWindow = TimeSpan.FromSeconds(10);
 
-    private const int MostOwners = 3;
+    private const int MaxOwners = 3;
 
     /// <summary>Force-releases a lock.</summary>
     /// <param name="context">The request.</param>
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease that must still hold the lock. Null allows any holder.</param>
     /// <returns>The result, or null if the lock has no holder or the given lease doesn't hold it.</returns>
-    public async Task<ForcedAnswer?> ForceAsync(HttpContext context, LockName name, string? leaseId)
+    public async Task<ForcedAnswer?> ForceReleaseAsync(HttpContext context, LockName name, string? leaseId)
     {
-        var key = IdempotencyKey.OfSame(context, $"force {name.Value.Length}:{name.Value}{leaseId}");
-        var record = new RequestRecord(records, key, name, begun: []);
-        var (isRepeated, earlier) = await record.BeginAsync(
+        var key = IdempotencyKey.ForAction(context, $"force {name.Value.Length}:{name.Value}{leaseId}");
+        var record = new RequestRecord(records, key, name, startValue: []);
+        var (isDuplicate, previous) = await record.BeginAsync(
             LocksJson.Default.ForcedAnswer,
-            Remembered,
+            ReplayWindow,
             $"Lock '{name}' was not force-released, because the request could not be recorded.",
             context.RequestAborted);
-        if (earlier is not null)
-            return earlier with { Repeated = true };
-        if (isRepeated)
+        if (previous is not null)
+            return previous with { Repeated = true };
+        if (isDuplicate)
         {
             throw new ProblemException(
                 StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you retry.");
         }
 
-        ForcedAnswer? answer = null;
+        ForcedAnswer? response = null;
         try
         {
             var forced = leaseId is null
@@ -48,21 +48,21 @@ internal sealed class ForcedReleases(
                 : await administration.ForceReleaseFromAsync(name, leaseId, context.RequestAborted);
             if (forced is null)
                 return null;
-            answer = new ForcedAnswer(name.Value, forced.FencingToken, HolderAnswer.Of(forced.Holders));
-            var by = context.User.Identity?.Name ?? "";
-            var owners = string.Join(", ", forced.Holders.Select(holder => holder.Owner).OfType<string>().Distinct(StringComparer.Ordinal).Take(MostOwners));
-            logger.Forced(by, name, forced.Holders.Count);
+            response = new ForcedAnswer(name.Value, forced.FencingToken, HolderAnswer.From(forced.Holders));
+            var callerName = context.User.Identity?.Name ?? "";
+            var owners = string.Join(", ", forced.Holders.Select(holder => holder.Owner).OfType<string>().Distinct(StringComparer.Ordinal).Take(MaxOwners));
+            logger.Forced(callerName, name, forced.Holders.Count);
             var ownerLabels = owners.Length == 0 ? null : owners;
             events.Report(
-                new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = by });
-            return answer;
+                new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = callerName });
+            return response;
         }
         finally
         {
-            if (answer is null)
-                await record.ForgetAsync(cleanups, Remembered);
+            if (response is null)
+                await record.RemoveAsync(cleanups, ReplayWindow);
             else
-                await record.TryFinishAsync(answer, LocksJson.Default.ForcedAnswer, Remembered);
+                await record.TryFinishAsync(response, LocksJson.Default.ForcedAnswer, ReplayWindow);
         }
     }
 }

@@ -5,5 +5,5 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>The JSON types for idempotency records.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-[JsonSerializable(typeof(IdempotentAcquires.Record))]
+[JsonSerializable(typeof(IdempotentAcquireHandler.Record))]
 internal sealed partial class IdempotencyJson : JsonSerializerContext;

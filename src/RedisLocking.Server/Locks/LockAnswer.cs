@@ -20,14 +20,14 @@ internal sealed record LockAnswer(
     IReadOnlyList<WaiterAnswer> Queue,
     int? Permits)
 {
-    public static LockAnswer Of(LockInfo one) => new(
-        one.Name.Value,
-        one.Type switch { LockType.ReadWrite => "readWrite", LockType.Semaphore => "semaphore", LockType.Election => "election", _ => "mutex" },
-        HolderAnswer.Of(one.Holders),
-        one.HolderCount,
-        one.Waiters,
-        [.. one.Queue.Select(waiter => new WaiterAnswer(waiter.Owner, waiter.Machine, waiter.ProcessId, ModeText.Format(waiter.Mode), waiter.Since))],
-        one.Permits);
+    public static LockAnswer From(LockInfo info) => new(
+        info.Name.Value,
+        info.Type switch { LockType.ReadWrite => "readWrite", LockType.Semaphore => "semaphore", LockType.Election => "election", _ => "mutex" },
+        HolderAnswer.From(info.Holders),
+        info.HolderCount,
+        info.Waiters,
+        [.. info.Queue.Select(waiter => new WaiterAnswer(waiter.Owner, waiter.Machine, waiter.ProcessId, ModeText.Format(waiter.Mode), waiter.Since))],
+        info.Permits);
 }
 
 /// <summary>A holder of a lock. None of these values gives access to the lease.</summary>
@@ -49,7 +49,7 @@ internal sealed record HolderAnswer(
     DateTimeOffset? Since,
     double? ExpiresIn)
 {
-    public static IReadOnlyList<HolderAnswer> Of(IReadOnlyList<LockHolder> holders) => [.. holders.Select(holder => new HolderAnswer(
+    public static IReadOnlyList<HolderAnswer> From(IReadOnlyList<LockHolder> holders) => [.. holders.Select(holder => new HolderAnswer(
         holder.LeaseId,
         holder.Owner,
         holder.Machine,

@@ -39,5 +39,5 @@ internal sealed class LockCursorProtector(StoreKind store)
         }
     }
 
-    private bool AppliesTo(ClaimsPrincipal caller) => !store.IsRedis && caller.IsLimited();
+    private bool AppliesTo(ClaimsPrincipal caller) => !store.IsRedis && caller.IsRestricted();
 }

@@ -13,7 +13,7 @@ namespace RedisLocking.Server.Locks;
 /// <summary>Maps <c>/v1/locks</c>, which acquires, reads and force-releases locks.</summary>
 internal static class LockEndpoints
 {
-    private const string Allowed =
+    private const string ExpectedBody =
         "a JSON object, optionally with minHold, ttl and wait as strings such as \"30s\", owner and mode as strings, and permits as an integer";
 
     public static void MapLocks(this IEndpointRouteBuilder api)
@@ -21,10 +21,10 @@ internal static class LockEndpoints
         var routes = api.MapGroup("").WithTags("Locks");
         routes.MapPost("/locks/{**name}", AcquireAsync).WithName("acquireLock").RequireAuthorization(Scopes.Lock)
             .WithSummary("Acquires a lock, and returns the handle of its lease.")
-            .WithDescription(Acquiring.Description)
-            .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
+            .WithDescription(AcquireHandler.Description)
+            .WithMetadata(AcquireHandler.KeyHeader, AcquireHandler.Location)
             .Accepts<AcquireRequest>(isOptional: true, "application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
                 StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
         routes.MapDelete("/request", WithdrawAsync).WithName("withdrawRequest").RequireAuthorization(Scopes.Lock)
@@ -32,34 +32,34 @@ internal static class LockEndpoints
             .WithDescription("Close the connection of the request first. If the request arrives within the next ten minutes, it acquires nothing.")
             .WithMetadata(new RequestHeader(IdempotencyKey.Header, "The idempotency key of the request to withdraw. Required.", IdempotencyKey.MaxLength))
             .WithMetadata(
-                new ProblemText(StatusCodes.Status409Conflict, "`request-in-progress`: the request hasn't completed yet. Retry the withdrawal."))
-            .Produces(StatusCodes.Status204NoContent).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
+                new ProblemDescription(StatusCodes.Status409Conflict, "`request-in-progress`: the request hasn't completed yet. Retry the withdrawal."))
+            .Produces(StatusCodes.Status204NoContent).ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
         routes.MapGet("/locks", ListAsync).WithName("listLocks").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix", "cursor", "size"))
             .WithSummary("Lists the held locks.")
             .WithDescription("The listing is unordered. A page can be empty even if more pages follow, so continue until `next` is null.")
-            .Produces<LockPageAnswer>().Problems(StatusCodes.Status400BadRequest);
+            .Produces<LockPageAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
         routes.MapGet("/locks/{**name}", FindAsync).WithName("getLock").RequireAuthorization(Scopes.Read)
             .WithSummary("Returns the holders of a lock.").Produces<LockAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
-        routes.MapDelete("/locks/{**name}", ForceAsync).WithName("forceReleaseLock").RequireAuthorization(Scopes.Admin)
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
+        routes.MapDelete("/locks/{**name}", ForceReleaseAsync).WithName("forceReleaseLock").RequireAuthorization(Scopes.Admin)
             .WithMetadata(new QueryNames("lease"))
             .WithSummary("Force-releases a lock from all of its holders. If lease is specified, that lease must be one of the holders.")
             .WithDescription("The holders' code continues to run. Only a resource that compares fencing tokens rejects their later writes.")
             .Produces<ForcedAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
     }
 
-    private static async Task<IResult> AcquireAsync(HttpContext context, RequestedLock requested, Acquiring acquiring, IOptions<ServiceOptions> options)
+    private static async Task<IResult> AcquireAsync(HttpContext context, RequestedLock requested, AcquireHandler acquiring, IOptions<ServiceOptions> options)
     {
-        if (!context.User.MayUse(requested.Name.Value))
-            return ServiceProblems.OtherPrefix();
-        var request = await JsonRequestBody.ReadAsync(context, LocksJson.Default.AcquireRequest, Allowed) ?? AcquireRequest.Nothing;
-        return await acquiring.ServeAsync(context, requested.Name, AcquireTerms.Of(request, options.Value.MaxWait));
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        var request = await JsonRequestBody.ReadAsync(context, LocksJson.Default.AcquireRequest, ExpectedBody) ?? AcquireRequest.Default;
+        return await acquiring.ServeAsync(context, requested.Name, AcquireParameters.From(request, options.Value.MaxWait));
     }
 
-    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquires acquires)
+    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquireHandler acquires)
     {
-        var key = IdempotencyKey.Of(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request to withdraw.");
+        var key = IdempotencyKey.FromRequest(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request to withdraw.");
         return acquires.WithdrawAsync(key, context);
     }
 
@@ -72,7 +72,7 @@ internal static class LockEndpoints
         try
         {
             var page = await administration.ListAsync(prefix ?? "", cursors.Unprotect(cursor, context.User), size, context.RequestAborted);
-            var visible = page.Locks.Where(info => context.User.MayUse(info.Name.Value)).Select(requests.Count).Select(LockAnswer.Of);
+            var visible = page.Locks.Where(info => context.User.CanAccess(info.Name.Value)).Select(requests.IncludeLocalWaiters).Select(LockAnswer.From);
             return TypedResults.Ok(new LockPageAnswer([.. visible], cursors.Protect(page.Next, context.User)));
         }
         catch (ArgumentException)
@@ -83,21 +83,21 @@ internal static class LockEndpoints
 
     private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockAdministration administration, WaitingRequests requests)
     {
-        if (!context.User.MayUse(requested.Name.Value))
-            return ServiceProblems.OtherPrefix();
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
         return await administration.FindAsync(requested.Name, context.RequestAborted) is { } found
-            ? TypedResults.Ok(LockAnswer.Of(requests.Count(found)))
+            ? TypedResults.Ok(LockAnswer.From(requests.IncludeLocalWaiters(found)))
             : ServiceProblems.NotHeld();
     }
 
-    private static async Task<IResult> ForceAsync(HttpContext context, RequestedLock requested, ForcedReleases releases, string? lease = null)
+    private static async Task<IResult> ForceReleaseAsync(HttpContext context, RequestedLock requested, ForcedReleases releases, string? lease = null)
     {
-        if (!context.User.MayUse(requested.Name.Value))
-            return ServiceProblems.OtherPrefix();
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
         var leaseId = string.IsNullOrEmpty(lease) ? null : lease;
-        var forced = await releases.ForceAsync(context, requested.Name, leaseId);
+        var forced = await releases.ForceReleaseAsync(context, requested.Name, leaseId);
         if (forced is not null)
             return TypedResults.Ok(forced);
-        return leaseId is null ? ServiceProblems.NotHeld() : ServiceProblems.OtherHolder();
+        return leaseId is null ? ServiceProblems.NotHeld() : ServiceProblems.NotHolder();
     }
 }

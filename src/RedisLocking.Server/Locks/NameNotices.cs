@@ -12,26 +12,26 @@ namespace RedisLocking.Server.Locks;
 internal sealed class NameNotices(ILogger<NameNotices> logger)
 {
     /// <summary>The number of names in a generation. Two generations are retained.</summary>
-    private const int Remembered = 10_000;
+    private const int GenerationSize = 10_000;
 
-    private const int LongestRemembered = 200;
+    private const int MaxTrackedLength = 200;
 
     private readonly Lock _gate = new();
-    private Dictionary<string, Spellings> _before = [];
-    private Dictionary<string, Spellings> _now = new(StringComparer.Ordinal);
+    private Dictionary<string, Spellings> _previous = [];
+    private Dictionary<string, Spellings> _current = new(StringComparer.Ordinal);
 
-    public void PointOut(HttpContext context, LockName name)
+    public void AddNotices(HttpContext context, LockName name)
     {
-        var (other, isNew) = Remember(name.Value);
-        if (Describe(name.Value) is { } oddity)
+        var (other, isNew) = Track(name.Value);
+        if (DescribeInvisibleCharacters(name.Value) is { } invisibleCharacters)
         {
             Notices.Add(
-                context, $"The name contains {oddity}. It refers to a different lock than the name without them, because names are compared byte by byte.");
+                context, $"The name contains {invisibleCharacters}. It refers to a different lock than the name without them, because names are compared byte by byte.");
             if (isNew)
-                logger.OddName(name, oddity);
+                logger.SuspiciousName(name, invisibleCharacters);
         }
 
-        if (other is null || !context.User.MayUse(other))
+        if (other is null || !context.User.CanAccess(other))
             return;
         Notices.Add(
             context, $"The lock {Uri.EscapeDataString(other)} was also requested recently. It is a different lock, because names are compared byte by byte.");
@@ -40,45 +40,45 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
     }
 
     /// <summary>Describes the invisible characters in a name. Returns null if there are none.</summary>
-    private static string? Describe(string name)
+    private static string? DescribeInvisibleCharacters(string name)
     {
         if (char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]))
             return "leading or trailing white space";
-        if (name.Any(IsUnseen))
+        if (name.Any(IsInvisible))
             return "control characters or zero-width characters";
         return name.Any(character => character is >= '\u0300' and <= '\u036F') ? "combining accents, as in macOS file names" : null;
     }
 
-    private static bool IsUnseen(char character) => char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format;
+    private static bool IsInvisible(char character) => char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format;
 
     /// <summary>Records a name. Returns a similar name that was requested recently, if any, and whether this spelling is new.</summary>
-    private (string? Other, bool IsNew) Remember(string name)
+    private (string? Other, bool IsNew) Track(string name)
     {
-        if (name.Length > LongestRemembered)
+        if (name.Length > MaxTrackedLength)
             return (null, false);
-        var folded = Fold(name);
+        var normalized = Normalize(name);
         lock (_gate)
         {
-            if (!_now.TryGetValue(folded, out var known))
-                _before.TryGetValue(folded, out known);
+            if (!_current.TryGetValue(normalized, out var known))
+                _previous.TryGetValue(normalized, out known);
             var isNew = known is null || (known.Latest != name && known.Other != name);
             if (known?.Latest != name)
                 known = new Spellings(name, known?.Latest);
-            if (_now.Count >= Remembered)
+            if (_current.Count >= GenerationSize)
             {
-                _before = _now;
-                _now = new(StringComparer.Ordinal);
+                _previous = _current;
+                _current = new(StringComparer.Ordinal);
             }
 
-            _now[folded] = known;
+            _current[normalized] = known;
             return (known.Other, isNew);
         }
     }
 
-    private static string Fold(string name)
+    private static string Normalize(string name)
     {
-        var seen = name.Any(IsUnseen) ? string.Concat(name.Where(character => !IsUnseen(character))) : name;
-        return seen.Trim().ToLowerInvariant();
+        var visible = name.Any(IsInvisible) ? string.Concat(name.Where(character => !IsInvisible(character))) : name;
+        return visible.Trim().ToLowerInvariant();
     }
 
     /// <summary>Represents the two most recent spellings of names that look the same.</summary>

@@ -13,7 +13,7 @@ internal static class OverviewEndpoints
         .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("search", "prefix", "sort", "size"))
         .WithSummary("Searches, sorts and groups all held locks.")
         .WithDescription("Intended for dashboards. The state of each returned lock is read from the store, but the set of locks can be a few seconds old.")
-        .Produces<OverviewAnswer>().Problems(StatusCodes.Status400BadRequest);
+        .Produces<OverviewAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
 
     private static async Task<IResult> FindAsync(
         HttpContext context,
@@ -26,11 +26,11 @@ internal static class OverviewEndpoints
     {
         if (size is < 1 or > ILockAdministration.MaxPageSize)
             throw ProblemException.BadRequest($"size must be from 1 to {ILockAdministration.MaxPageSize}; it is {size}.");
-        var order = LockOrder.Find(sort) ?? throw ProblemException.BadRequest($"sort must be {LockOrder.Allowed}.");
+        var order = LockOrder.Find(sort) ?? throw ProblemException.BadRequest($"sort must be {LockOrder.ValidValues}.");
         var filter = new LockFilter(search ?? "", prefix ?? "", [.. context.User.FindAll(CallerClaims.Prefix).Select(claim => claim.Value)]);
         var (found, locks) = await overview.FindAsync(filter, order, size, context.RequestAborted);
         return TypedResults.Ok(new OverviewAnswer(
-            [.. locks.Select(one => LockAnswer.Of(one with { Queue = [] }))],
+            [.. locks.Select(info => LockAnswer.From(info with { Queue = [] }))],
             [.. found.Groups.Select(group => new GroupAnswer(group.Prefix, group.Locks, group.Waiters))],
             found.Count,
             found.Waiters,

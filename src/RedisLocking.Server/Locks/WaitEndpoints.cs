@@ -15,21 +15,21 @@ internal static class WaitEndpoints
         .WithDescription(
             "Lists callers of the .NET library on the same Redis server, but not clients of this service. "
             + "`prefix` applies to the lock that a caller waits for.")
-        .Produces<WaitsAnswer>().Problems();
+        .Produces<WaitsAnswer>().ProducesProblems();
 
     private static async Task<IResult> ListAsync(HttpContext context, WaitSurvey survey, string? prefix = null)
     {
         var waits = await survey.ReadAsync(context.RequestAborted);
-        var visible = waits.Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal) && context.User.MayUse(wait.Name.Value));
+        var visible = waits.Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal) && context.User.CanAccess(wait.Name.Value));
         return TypedResults.Ok(new WaitsAnswer([.. visible.Select(wait => Describe(wait, context.User))]));
     }
 
     private static WaitAnswer Describe(LockWait wait, ClaimsPrincipal caller) => new(
         wait.Name.Value,
-        [.. wait.Holds.Select(name => name.Value).Where(caller.MayUse)],
+        [.. wait.Holds.Select(name => name.Value).Where(caller.CanAccess)],
         wait.Owner,
         wait.Machine,
         wait.ProcessId,
         wait.Waited.TotalSeconds,
-        HolderAnswer.Of(wait.Holders));
+        HolderAnswer.From(wait.Holders));
 }

@@ -21,7 +21,7 @@ internal static class NameHeader
         if (!request.Headers.TryGetValue(Name, out var header))
             return inPath;
         var sent = Decode(header.ToString());
-        return SegmentsOf(sent).SequenceEqual(SegmentsOf(inPath), StringComparer.Ordinal)
+        return GetNormalizedSegments(sent).SequenceEqual(GetNormalizedSegments(inPath), StringComparer.Ordinal)
             ? sent
             : throw ProblemException.BadRequest(
                 $"The name in the path doesn't match the {Name} header. If a proxy changed the name, configure it to forward the path unchanged.");
@@ -33,14 +33,14 @@ internal static class NameHeader
         {
             return PercentText.Decode(header);
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException exception)
         {
-            throw ProblemException.BadRequest(mistake, $"{Name} is invalid. ");
+            throw ProblemException.BadRequest(exception, $"{Name} is invalid. ");
         }
     }
 
     /// <summary>Returns the segments that remain after slashes are merged and dot segments are resolved.</summary>
-    private static Stack<string> SegmentsOf(string name)
+    private static Stack<string> GetNormalizedSegments(string name)
     {
         var segments = new Stack<string>();
         foreach (var segment in name.Split('/', StringSplitOptions.RemoveEmptyEntries))

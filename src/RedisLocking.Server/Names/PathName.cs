@@ -11,22 +11,22 @@ internal static class PathName
 {
     /// <summary>Reads and validates the name.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="what">What the name identifies, for error messages.</param>
-    /// <param name="make">Creates the result from the name, or throws an <see cref="ArgumentException"/> if the name is invalid.</param>
+    /// <param name="description">What the name identifies, for error messages.</param>
+    /// <param name="factory">Creates the result from the name, or throws an <see cref="ArgumentException"/> if the name is invalid.</param>
     /// <exception cref="ProblemException">The path has no valid name.</exception>
-    public static T Read<T>(HttpContext context, string what, Func<string, T> make)
+    public static T Read<T>(HttpContext context, string description, Func<string, T> factory)
     {
-        var path = PathOf(context);
+        var path = GetRawPath(context);
         var start = path.StartsWith("/v1/", StringComparison.OrdinalIgnoreCase) ? path.IndexOf('/', "/v1/".Length) : -1;
         if (start < 0)
-            throw ProblemException.BadRequest($"The path must consist of /v1/, the kind of resource, and the {what}, percent-encoded.");
+            throw ProblemException.BadRequest($"The path must consist of /v1/, the kind of resource, and the {description}, percent-encoded.");
         try
         {
-            return make(NameHeader.Restore(context.Request, PercentText.Decode(path.AsSpan(start + 1))));
+            return factory(NameHeader.Restore(context.Request, PercentText.Decode(path.AsSpan(start + 1))));
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException exception)
         {
-            throw ProblemException.BadRequest(mistake, $"The path does not end with a valid {what}. ");
+            throw ProblemException.BadRequest(exception, $"The path does not end with a valid {description}. ");
         }
     }
 
@@ -34,7 +34,7 @@ internal static class PathName
     /// Returns the raw path without the path base and the query. Proxies can send an absolute URL such as <c>http://host/base/v1/locks/NAME?query</c> (RFC
     /// 9112, section 3.2.2).
     /// </summary>
-    private static string PathOf(HttpContext context)
+    private static string GetRawPath(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         var end = target.IndexOf('?', StringComparison.Ordinal);

@@ -20,12 +20,12 @@ internal static class PercentText
         {
             StrictUtf8.GetBytes(text[..percent], bytes);
             if (text.Length < percent + 3
-                || !byte.TryParse(text.Slice(percent + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var one))
+                || !byte.TryParse(text.Slice(percent + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var decodedByte))
             {
                 throw new ArgumentException("A '%' must be followed by two hexadecimal digits.");
             }
 
-            bytes.Write([one]);
+            bytes.Write([decodedByte]);
             text = text[(percent + 3)..];
         }
 
@@ -34,9 +34,9 @@ internal static class PercentText
         {
             return StrictUtf8.GetString(bytes.WrittenSpan);
         }
-        catch (DecoderFallbackException bad)
+        catch (DecoderFallbackException exception)
         {
-            throw new ArgumentException("The percent-encoded bytes must be UTF-8.", bad);
+            throw new ArgumentException("The percent-encoded bytes must be UTF-8.", exception);
         }
     }
 }

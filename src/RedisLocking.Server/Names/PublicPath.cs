@@ -9,7 +9,7 @@ internal static class PublicPath
     private const string Header = "X-Forwarded-Prefix";
 
     /// <summary>Returns the prefix for links to the service, which can be empty.</summary>
-    public static string Of(HttpRequest request, string? configured)
+    public static string GetPrefix(HttpRequest request, string? configured)
     {
         var forwarded = request.Headers[Header].ToString();
         var isValid = forwarded.Length > 0 && PlainPath.IsMatch(forwarded);

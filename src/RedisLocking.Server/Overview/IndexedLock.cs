@@ -11,14 +11,14 @@ namespace RedisLocking.Server.Overview;
 /// <param name="SeenAt">The time when the lock was read, according to this service instance.</param>
 internal sealed record IndexedLock(string Name, string Holder, DateTimeOffset Since, int Holders, int Waiters, DateTimeOffset SeenAt)
 {
-    public static IndexedLock Of(LockInfo info, DateTimeOffset seenAt)
+    public static IndexedLock From(LockInfo info, DateTimeOffset seenAt)
     {
         var acquiredAt = info.Holders is [{ Since: { } since }, ..] ? since : DateTimeOffset.MaxValue;
-        return new(info.Name.Value, HolderText(info.Holders), acquiredAt, info.HolderCount, info.Waiters, seenAt);
+        return new(info.Name.Value, GetHolderText(info.Holders), acquiredAt, info.HolderCount, info.Waiters, seenAt);
     }
 
     // Most locks have one holder with either a label or a machine, so that string is reused without an allocation.
-    private static string HolderText(IReadOnlyList<LockHolder> holders) => holders switch
+    private static string GetHolderText(IReadOnlyList<LockHolder> holders) => holders switch
     {
         [] => "",
         [{ Machine: null } holder] => holder.Owner ?? "",

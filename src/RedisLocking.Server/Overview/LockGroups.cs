@@ -8,18 +8,18 @@ internal sealed class LockGroups(int start)
 {
     private readonly Dictionary<string, (int Locks, int Waiters)> _groups = new(StringComparer.Ordinal);
 
-    public void Add(IndexedLock one)
+    public void Add(IndexedLock entry)
     {
-        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups.GetAlternateLookup<ReadOnlySpan<char>>(), PartOf(one.Name), out _);
-        sum = (sum.Locks + 1, sum.Waiters + one.Waiters);
+        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups.GetAlternateLookup<ReadOnlySpan<char>>(), GetGroupPrefix(entry.Name), out _);
+        sum = (sum.Locks + 1, sum.Waiters + entry.Waiters);
     }
 
     /// <summary>Returns the top groups, ordered by the number of waiters and then by the number of locks.</summary>
-    public IReadOnlyList<LockGroup> Largest(int most) =>
-        [.. _groups.Select(pair => new LockGroup(pair.Key, pair.Value.Locks, pair.Value.Waiters)).Order(Comparer<LockGroup>.Create(Compare)).Take(most)];
+    public IReadOnlyList<LockGroup> GetTop(int maxCount) =>
+        [.. _groups.Select(pair => new LockGroup(pair.Key, pair.Value.Locks, pair.Value.Waiters)).Order(Comparer<LockGroup>.Create(Compare)).Take(maxCount)];
 
     // A name without a separator forms a separate group.
-    private ReadOnlySpan<char> PartOf(string name)
+    private ReadOnlySpan<char> GetGroupPrefix(string name)
     {
         var end = name.AsSpan(start).IndexOfAny(':', '/');
         return end < 0 ? name : name.AsSpan(0, start + end + 1);

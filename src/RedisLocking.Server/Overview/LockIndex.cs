@@ -11,12 +11,12 @@ namespace RedisLocking.Server.Overview;
 internal sealed class LockIndex(TimeProvider time) : ILockObserver
 {
     /// <summary>The maximum number of locks, which use about 50 MB. If there are more, the index contains those that a poll finds first.</summary>
-    public const int MostLocks = 250_000;
+    public const int MaxLocks = 250_000;
 
-    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, IndexedLock> _locks = new(StringComparer.Ordinal);
-    private long _wantedUntil;
+    private long _inUseUntil;
 
     /// <summary>Gets the start time of the last finished poll, or null if no poll has finished.</summary>
     public DateTimeOffset? ReadAt { get; private set; }
@@ -25,72 +25,72 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     public bool IsComplete { get; private set; }
 
     /// <summary>Gets a value indicating whether a client has used the index recently.</summary>
-    public bool IsWanted => time.GetUtcNow().Ticks < Volatile.Read(ref _wantedUntil);
+    public bool IsInUse => time.GetUtcNow().Ticks < Volatile.Read(ref _inUseUntil);
 
     /// <summary>Records that a client is using the index.</summary>
-    public void Want() => Volatile.Write(ref _wantedUntil, (time.GetUtcNow() + Memory).Ticks);
+    public void MarkInUse() => Volatile.Write(ref _inUseUntil, (time.GetUtcNow() + IdleTimeout).Ticks);
 
-    public void Observe(LockEvent one)
+    public void Observe(LockEvent lockEvent)
     {
-        if (!IsWanted)
+        if (!IsInUse)
             return;
-        switch (one.Type)
+        switch (lockEvent.Type)
         {
-            case LockEventType.Granted or LockEventType.HandedOff when _locks.Count < MostLocks:
+            case LockEventType.Granted or LockEventType.HandedOff when _locks.Count < MaxLocks:
                 _locks.AddOrUpdate(
-                    one.Name, (_, grant) => Of(grant, before: null), (_, before, grant) => Of(grant, before),
-                    one);
+                    lockEvent.Name, (_, acquisition) => CreateEntry(acquisition, previous: null), (_, previous, acquisition) => CreateEntry(acquisition, previous),
+                    lockEvent);
                 break;
 
             case LockEventType.Forced:
-                Forget(one.Name);
+                Remove(lockEvent.Name);
                 break;
 
-            case LockEventType.Released or LockEventType.Expired when _locks.TryGetValue(one.Name, out var held):
+            case LockEventType.Released or LockEventType.Expired when _locks.TryGetValue(lockEvent.Name, out var held):
                 if (held.Holders > 1)
-                    _locks.TryUpdate(one.Name, held with { Holders = held.Holders - 1 }, held);
+                    _locks.TryUpdate(lockEvent.Name, held with { Holders = held.Holders - 1 }, held);
                 else
-                    _locks.TryRemove(KeyValuePair.Create(one.Name, held));
+                    _locks.TryRemove(KeyValuePair.Create(lockEvent.Name, held));
                 break;
         }
     }
 
     /// <summary>Updates a lock with its state in the store.</summary>
-    public void See(LockInfo one) => _locks[one.Name.Value] = IndexedLock.Of(one, time.GetUtcNow());
+    public void Update(LockInfo info) => _locks[info.Name.Value] = IndexedLock.From(info, time.GetUtcNow());
 
     /// <summary>Removes a lock that has no holders and no waiters in the store.</summary>
-    public void Forget(string name) => _locks.TryRemove(name, out _);
+    public void Remove(string name) => _locks.TryRemove(name, out _);
 
     /// <summary>Gets the number of waiters for each lock that has any.</summary>
-    public IReadOnlyDictionary<string, int> WaitedFor { get; private set; } = new Dictionary<string, int>(StringComparer.Ordinal);
+    public IReadOnlyDictionary<string, int> WaiterCounts { get; private set; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
     /// <summary>Updates the locks that have waiters, and resets the waiter count of the locks that no longer have any.</summary>
-    public void SeeWaitedFor(IReadOnlyCollection<LockInfo> locks)
+    public void UpdateWaiters(IReadOnlyCollection<LockInfo> locks)
     {
-        foreach (var one in locks)
-            See(one);
-        var waitedFor = locks.ToDictionary(one => one.Name.Value, one => one.Waiters, StringComparer.Ordinal);
-        foreach (var name in WaitedFor.Keys)
+        foreach (var info in locks)
+            Update(info);
+        var waiterCounts = locks.ToDictionary(info => info.Name.Value, info => info.Waiters, StringComparer.Ordinal);
+        foreach (var name in WaiterCounts.Keys)
         {
-            if (!waitedFor.ContainsKey(name) && _locks.TryGetValue(name, out var before))
-                _locks.TryUpdate(name, before with { Waiters = 0 }, before);
+            if (!waiterCounts.ContainsKey(name) && _locks.TryGetValue(name, out var previous))
+                _locks.TryUpdate(name, previous with { Waiters = 0 }, previous);
         }
 
-        WaitedFor = waitedFor;
+        WaiterCounts = waiterCounts;
     }
 
     /// <summary>Completes a poll. Removes the locks that neither the poll nor an event has reported since the poll started.</summary>
-    /// <param name="began">The time when the poll started.</param>
+    /// <param name="startedAt">The time when the poll started.</param>
     /// <param name="isComplete">Whether the poll read all locks.</param>
-    public void Settle(DateTimeOffset began, bool isComplete)
+    public void CompletePoll(DateTimeOffset startedAt, bool isComplete)
     {
         foreach (var pair in _locks)
         {
-            if (pair.Value.SeenAt < began)
+            if (pair.Value.SeenAt < startedAt)
                 _locks.TryRemove(pair);
         }
 
-        ReadAt = began;
+        ReadAt = startedAt;
         IsComplete = isComplete;
     }
 
@@ -101,35 +101,35 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         _locks.Clear();
     }
 
-    /// <summary>Finds the locks that match a filter. Returns their count, the first <paramref name="most"/> in the given order, and their groups.</summary>
-    public FoundLocks Find(LockFilter filter, IComparer<IndexedLock> order, int most)
+    /// <summary>Finds the locks that match a filter. Returns their count, the first <paramref name="maxCount"/> in the given order, and their groups.</summary>
+    public FoundLocks Find(LockFilter filter, IComparer<IndexedLock> order, int maxCount)
     {
         // Use a bounded heap whose root is the worst match so far. Sorting all matches would be much slower.
         var count = 0;
         var waiters = 0;
-        var first = new PriorityQueue<IndexedLock, IndexedLock>(Comparer<IndexedLock>.Create((left, right) => order.Compare(right, left)));
+        var top = new PriorityQueue<IndexedLock, IndexedLock>(Comparer<IndexedLock>.Create((left, right) => order.Compare(right, left)));
         var groups = new LockGroups(filter.Prefix.Length);
-        foreach (var (_, one) in _locks)
+        foreach (var (_, entry) in _locks)
         {
-            if (!filter.Includes(one))
+            if (!filter.Includes(entry))
                 continue;
             count++;
-            waiters += one.Waiters;
-            groups.Add(one);
-            if (first.Count < most)
-                first.Enqueue(one, one);
+            waiters += entry.Waiters;
+            groups.Add(entry);
+            if (top.Count < maxCount)
+                top.Enqueue(entry, entry);
             else
-                first.EnqueueDequeue(one, one);
+                top.EnqueueDequeue(entry, entry);
         }
 
-        return new FoundLocks(count, waiters, [.. first.UnorderedItems.Select(item => item.Element).Order(order)], groups.Largest(most));
+        return new FoundLocks(count, waiters, [.. top.UnorderedItems.Select(item => item.Element).Order(order)], groups.GetTop(maxCount));
     }
 
-    private IndexedLock Of(LockEvent grant, IndexedLock? before)
+    private IndexedLock CreateEntry(LockEvent acquisition, IndexedLock? previous)
     {
-        var since = before is null || grant.IsExclusive ? grant.At : before.Since;
-        var holders = grant.IsExclusive ? 1 : (before?.Holders ?? 0) + 1;
-        return new(grant.Name, grant.Owner ?? "", since, holders, before?.Waiters ?? 0, time.GetUtcNow());
+        var since = previous is null || acquisition.IsExclusive ? acquisition.At : previous.Since;
+        var holders = acquisition.IsExclusive ? 1 : (previous?.Holders ?? 0) + 1;
+        return new(acquisition.Name, acquisition.Owner ?? "", since, holders, previous?.Waiters ?? 0, time.GetUtcNow());
     }
 }
 

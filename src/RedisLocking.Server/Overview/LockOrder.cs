@@ -8,17 +8,17 @@ internal static class LockOrder
     public const string Default = "waiters";
 
     /// <summary>The valid values, for error messages. A leading minus sign reverses the order.</summary>
-    public const string Allowed = "\"waiters\", \"name\", \"holder\" or \"age\", optionally with a leading minus sign";
+    public const string ValidValues = "\"waiters\", \"name\", \"holder\" or \"age\", optionally with a leading minus sign";
 
     /// <summary>The valid values, as a regular expression.</summary>
     public const string Pattern = "^-?(waiters|name|holder|age)$";
 
     private static readonly FrozenDictionary<string, Comparison<IndexedLock>> Orders = new Dictionary<string, Comparison<IndexedLock>>(StringComparer.Ordinal)
     {
-        [Default] = (one, other) => other.Waiters.CompareTo(one.Waiters),
+        [Default] = (left, right) => right.Waiters.CompareTo(left.Waiters),
         ["name"] = (_, _) => 0,
-        ["holder"] = (one, other) => NameOrder.Compare(one.Holder, other.Holder),
-        ["age"] = (one, other) => one.Since.CompareTo(other.Since),
+        ["holder"] = (left, right) => NameOrder.Compare(left.Holder, right.Holder),
+        ["age"] = (left, right) => left.Since.CompareTo(right.Since),
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Returns the order with the given name, or null if there is none.</summary>
@@ -27,12 +27,12 @@ internal static class LockOrder
         var isReversed = text.StartsWith('-');
         if (!Orders.TryGetValue(isReversed ? text[1..] : text, out var order))
             return null;
-        return Comparer<IndexedLock>.Create(isReversed ? (one, other) => Compare(other, one) : Compare);
+        return Comparer<IndexedLock>.Create(isReversed ? (left, right) => Compare(right, left) : Compare);
 
-        int Compare(IndexedLock one, IndexedLock other)
+        int Compare(IndexedLock left, IndexedLock right)
         {
-            var difference = order(one, other);
-            return difference != 0 ? difference : NameOrder.Compare(one.Name, other.Name);
+            var difference = order(left, right);
+            return difference != 0 ? difference : NameOrder.Compare(left.Name, right.Name);
         }
     }
 }

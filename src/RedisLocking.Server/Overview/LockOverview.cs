@@ -4,38 +4,38 @@ namespace RedisLocking.Server.Overview;
 internal sealed class LockOverview(ILockAdministration administration, LockSurvey survey, LockIndex index, WaitingRequests requests, TimeProvider time)
 {
     /// <summary>The maximum number of searches. A search is repeated to replace locks that were released in the meantime.</summary>
-    private const int MostTries = 3;
+    private const int MaxAttempts = 3;
 
     /// <summary>Returns the result of a search, and the current state of its first locks.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task<(FoundLocks Found, IReadOnlyList<LockInfo> Locks)> FindAsync(
-        LockFilter filter, IComparer<IndexedLock> order, int most, CancellationToken cancellationToken)
+        LockFilter filter, IComparer<IndexedLock> order, int maxCount, CancellationToken cancellationToken)
     {
-        await survey.FreshenAsync(cancellationToken);
-        for (var tries = 1; ; tries++)
+        await survey.RefreshAsync(cancellationToken);
+        for (var attempt = 1; ; attempt++)
         {
-            var found = index.Find(filter, order, most);
-            var locks = await LookAsync(found.First, cancellationToken);
-            if (locks.Count == found.First.Count || tries == MostTries)
-                return (found, [.. locks.OrderBy(one => IndexedLock.Of(one, time.GetUtcNow()), order)]);
+            var found = index.Find(filter, order, maxCount);
+            var locks = await ReadCurrentAsync(found.First, cancellationToken);
+            if (locks.Count == found.First.Count || attempt == MaxAttempts)
+                return (found, [.. locks.OrderBy(info => IndexedLock.From(info, time.GetUtcNow()), order)]);
         }
     }
 
-    private async Task<List<LockInfo>> LookAsync(IReadOnlyList<IndexedLock> locks, CancellationToken cancellationToken)
+    private async Task<List<LockInfo>> ReadCurrentAsync(IReadOnlyList<IndexedLock> locks, CancellationToken cancellationToken)
     {
-        var looks = locks.Select(one => administration.FindAsync(one.Name, cancellationToken).AsTask()).ToList();
-        await ((Task)Task.WhenAll(looks)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (looks.Count > 0 && looks.TrueForAll(look => !look.IsCompletedSuccessfully))
-            await looks[0];
+        var reads = locks.Select(entry => administration.FindAsync(entry.Name, cancellationToken).AsTask()).ToList();
+        await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (reads.Count > 0 && reads.TrueForAll(read => !read.IsCompletedSuccessfully))
+            await reads[0];
 
         // A lock that can't be read, for example because another program wrote to its key, must not hide the others.
         var held = new List<LockInfo>();
-        foreach (var (one, look) in locks.Zip(looks))
+        foreach (var (entry, read) in locks.Zip(reads))
         {
-            if (look.IsCompletedSuccessfully && await look is { } seen)
-                held.Add(requests.Count(seen));
+            if (read.IsCompletedSuccessfully && await read is { } info)
+                held.Add(requests.IncludeLocalWaiters(info));
             else
-                index.Forget(one.Name);
+                index.Remove(entry.Name);
         }
 
         return held;

@@ -6,36 +6,36 @@ namespace RedisLocking.Server.Overview;
 /// <summary>Polls all locks to report expired leases and locks that were acquired without this service.</summary>
 internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider time, ILogger<LockPoller> logger) : BackgroundService
 {
-    private static readonly TimeSpan WhileListenedTo = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Otherwise = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ActiveInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
 
     private bool _hasFailed;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(WhileListenedTo, time);
-        DateTimeOffset? looked = null;
+        using var timer = new PeriodicTimer(ActiveInterval, time);
+        DateTimeOffset? lastPoll = null;
         do
         {
-            if (!feed.HasListeners && time.GetUtcNow() - looked < Otherwise)
+            if (!feed.HasListeners && time.GetUtcNow() - lastPoll < IdleInterval)
                 continue;
-            await LookAsync(stoppingToken);
-            looked = time.GetUtcNow();
+            await PollAsync(stoppingToken);
+            lastPoll = time.GetUtcNow();
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    private async Task LookAsync(CancellationToken stopping)
+    private async Task PollAsync(CancellationToken stoppingToken)
     {
         try
         {
-            await survey.PassAsync().WaitAsync(stopping);
+            await survey.PollAsync().WaitAsync(stoppingToken);
             _hasFailed = false;
         }
         catch (LockUnavailableException failure)
         {
             if (!_hasFailed)
-                logger.PatrolFailed(failure.Message);
+                logger.PollFailed(failure.Message);
             _hasFailed = true;
         }
     }

@@ -7,10 +7,10 @@ namespace RedisLocking.Server.Overview;
 internal sealed class LockSurvey : IDisposable
 {
     /// <summary>The maximum number of locks for which the differences between two polls are reported as events.</summary>
-    private const int MostForEvents = 20_000;
+    private const int MaxLocksForEvents = 20_000;
 
-    private static readonly TimeSpan BetweenPasses = TimeSpan.FromMilliseconds(900);
-    private static readonly TimeSpan BetweenLooksAtQueues = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(900);
+    private static readonly TimeSpan MinWaiterPollInterval = TimeSpan.FromMilliseconds(400);
 
     /// <summary>How long a request waits for a poll before it continues with a partial result.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(250);
@@ -22,9 +22,9 @@ internal sealed class LockSurvey : IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger<LockSurvey> _logger;
     private readonly CancellationTokenSource _disposed = new();
-    private readonly SharedWork _passes;
-    private readonly SharedWork _looksAtQueues;
-    private bool _isTooMuch;
+    private readonly SharedWork _fullPoll;
+    private readonly SharedWork _waiterPoll;
+    private bool _hasTooManyLocks;
 
     public LockSurvey(
         ILockAdministration administration, LockIndex index, LockEvents events, WaitingRequests requests, TimeProvider time, ILogger<LockSurvey> logger)
@@ -35,27 +35,27 @@ internal sealed class LockSurvey : IDisposable
         _requests = requests;
         _time = time;
         _logger = logger;
-        _passes = new SharedWork(ReadAllAsync, BetweenPasses, time);
-        _looksAtQueues = new SharedWork(ReadWaitedForAsync, BetweenLooksAtQueues, time);
+        _fullPoll = new SharedWork(ReadAllAsync, MinPollInterval, time);
+        _waiterPoll = new SharedWork(ReadWaitedForAsync, MinWaiterPollInterval, time);
     }
 
     /// <summary>Polls all locks, unless they were polled recently.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
-    public Task PassAsync() => _passes.DoneAsync();
+    public Task PollAsync() => _fullPoll.EnsureFreshAsync();
 
     /// <summary>
     /// Refreshes the index. It waits for the locks with waiters, which are fast to read. The other locks are polled at a rate that limits the load on the
     /// store.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
-    public async Task FreshenAsync(CancellationToken cancellationToken)
+    public async Task RefreshAsync(CancellationToken cancellationToken)
     {
-        _index.Want();
-        var pass = _passes.DoneAsync(isUrgent: _index.ReadAt is null);
-        await _looksAtQueues.DoneAsync().WaitAsync(cancellationToken);
+        _index.MarkInUse();
+        var poll = _fullPoll.EnsureFreshAsync(isUrgent: _index.ReadAt is null);
+        await _waiterPoll.EnsureFreshAsync().WaitAsync(cancellationToken);
         try
         {
-            await pass.WaitAsync(WaitTimeout, _time, cancellationToken);
+            await poll.WaitAsync(WaitTimeout, _time, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -71,38 +71,38 @@ internal sealed class LockSurvey : IDisposable
 
     private async Task ReadAllAsync()
     {
-        var began = _time.GetUtcNow();
-        var first = new List<LockInfo>();
+        var startedAt = _time.GetUtcNow();
+        var firstLocks = new List<LockInfo>();
         var count = 0;
-        await foreach (var one in PagesAsync(_administration.ListAsync))
+        await foreach (var info in ReadPagesAsync(_administration.ListAsync))
         {
             count++;
-            if (count <= MostForEvents)
+            if (count <= MaxLocksForEvents)
             {
-                first.Add(one);
+                firstLocks.Add(info);
                 continue;
             }
 
-            if (count == MostForEvents + 1)
+            if (count == MaxLocksForEvents + 1)
             {
-                GiveUpEvents(first);
-                first.ForEach(_index.See);
+                StopReportingEvents(firstLocks);
+                firstLocks.ForEach(_index.Update);
             }
 
-            if (!_index.IsWanted || count > LockIndex.MostLocks)
+            if (!_index.IsInUse || count > LockIndex.MaxLocks)
                 break;
-            _index.See(one);
+            _index.Update(info);
         }
 
-        if (count <= MostForEvents)
+        if (count <= MaxLocksForEvents)
         {
-            _isTooMuch = false;
-            _events.Look(first, began, _time.GetUtcNow());
-            first.ForEach(_index.See); // Update the index last, because the events contain less information about a lock.
+            _hasTooManyLocks = false;
+            _events.ApplyPoll(firstLocks, startedAt, _time.GetUtcNow());
+            firstLocks.ForEach(_index.Update); // Update the index last, because the events contain less information about a lock.
         }
 
-        if (_index.IsWanted)
-            _index.Settle(began, isComplete: count <= LockIndex.MostLocks);
+        if (_index.IsInUse)
+            _index.CompletePoll(startedAt, isComplete: count <= LockIndex.MaxLocks);
         else
             _index.Clear();
     }
@@ -110,29 +110,29 @@ internal sealed class LockSurvey : IDisposable
     private async Task ReadWaitedForAsync()
     {
         var found = new Dictionary<LockName, LockInfo>(); // A lock can appear on two pages.
-        await foreach (var one in PagesAsync(_administration.ListWaitedForAsync))
-            found[one.Name] = one;
-        _index.SeeWaitedFor(found.Values);
+        await foreach (var info in ReadPagesAsync(_administration.ListWaitedForAsync))
+            found[info.Name] = info;
+        _index.UpdateWaiters(found.Values);
     }
 
-    private async IAsyncEnumerable<LockInfo> PagesAsync(Func<string, string?, int, CancellationToken, ValueTask<LockPage>> list)
+    private async IAsyncEnumerable<LockInfo> ReadPagesAsync(Func<string, string?, int, CancellationToken, ValueTask<LockPage>> list)
     {
         string? cursor = null;
         do
         {
             var page = await list("", cursor, ILockAdministration.MaxPageSize, _disposed.Token);
-            foreach (var one in page.Locks)
-                yield return _requests.Count(one);
+            foreach (var info in page.Locks)
+                yield return _requests.IncludeLocalWaiters(info);
             cursor = page.Next;
         }
         while (cursor is not null);
     }
 
-    private void GiveUpEvents(List<LockInfo> first)
+    private void StopReportingEvents(List<LockInfo> firstLocks)
     {
-        _events.GiveUpLooking(first);
-        if (!_isTooMuch)
-            _logger.TooManyToPatrol(MostForEvents);
-        _isTooMuch = true;
+        _events.StopPolling(firstLocks);
+        if (!_hasTooManyLocks)
+            _logger.TooManyLocksToPoll(MaxLocksForEvents);
+        _hasTooManyLocks = true;
     }
 }

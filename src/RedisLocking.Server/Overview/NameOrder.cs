@@ -3,14 +3,14 @@ namespace RedisLocking.Server.Overview;
 /// <summary>Compares names in natural order: <c>order:9</c> precedes <c>order:10</c>, and case only breaks ties.</summary>
 internal static class NameOrder
 {
-    public static int Compare(string one, string other)
+    public static int Compare(string x, string y)
     {
         // Skip the common prefix, except for its trailing digits, because a number must be compared as a whole.
-        var start = one.AsSpan().CommonPrefixLength(other);
-        while (start > 0 && char.IsAsciiDigit(one[start - 1]))
+        var start = x.AsSpan().CommonPrefixLength(y);
+        while (start > 0 && char.IsAsciiDigit(x[start - 1]))
             start--;
-        var left = one.AsSpan(start);
-        var right = other.AsSpan(start);
+        var left = x.AsSpan(start);
+        var right = y.AsSpan(start);
         while (left.Length > 0 && right.Length > 0)
         {
             int difference;
@@ -29,14 +29,14 @@ internal static class NameOrder
                 return difference;
         }
 
-        return left.Length != right.Length ? left.Length - right.Length : string.CompareOrdinal(one, other);
+        return left.Length != right.Length ? left.Length - right.Length : string.CompareOrdinal(x, y);
     }
 
-    private static int CompareNumbers(ReadOnlySpan<char> one, ReadOnlySpan<char> other)
+    private static int CompareNumbers(ReadOnlySpan<char> x, ReadOnlySpan<char> y)
     {
-        one = one.TrimStart('0');
-        other = other.TrimStart('0');
-        return one.Length != other.Length ? one.Length - other.Length : one.SequenceCompareTo(other);
+        x = x.TrimStart('0');
+        y = y.TrimStart('0');
+        return x.Length != y.Length ? x.Length - y.Length : x.SequenceCompareTo(y);
     }
 
     private static ReadOnlySpan<char> TakeDigits(ref ReadOnlySpan<char> text)

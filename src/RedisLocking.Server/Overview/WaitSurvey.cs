@@ -3,19 +3,19 @@ namespace RedisLocking.Server.Overview;
 /// <summary>Reads the waits once for all concurrent clients, because one listing reads up to a thousand locks.</summary>
 internal sealed class WaitSurvey
 {
-    private static readonly TimeSpan BetweenReads = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MinReadInterval = TimeSpan.FromMilliseconds(400);
 
     private readonly SharedWork _reads;
     private volatile IReadOnlyList<LockWait> _waits = [];
 
     public WaitSurvey(ILockAdministration administration, TimeProvider time) =>
-        _reads = new SharedWork(async () => _waits = await administration.ListWaitsAsync(CancellationToken.None), BetweenReads, time);
+        _reads = new SharedWork(async () => _waits = await administration.ListWaitsAsync(CancellationToken.None), MinReadInterval, time);
 
     /// <summary>Returns the waits, from a recent or a new read.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task<IReadOnlyList<LockWait>> ReadAsync(CancellationToken cancellationToken)
     {
-        await _reads.DoneAsync().WaitAsync(cancellationToken);
+        await _reads.EnsureFreshAsync().WaitAsync(cancellationToken);
         return _waits;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class WaitingRequests(StoreKind store)
     }
 
     /// <summary>Adds the requests of this instance that have no queue entry in Redis to the number of waiters.</summary>
-    public LockInfo Count(LockInfo info)
+    public LockInfo IncludeLocalWaiters(LockInfo info)
     {
         if (!store.IsRedis || info.Waiters == 0)
             return info;

@@ -30,10 +30,10 @@ internal static class ProblemCodes
         typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Where(field => field.IsLiteral)
             .Select(field => (string)field.GetRawConstantValue()!);
 
-    public static string TypeOf(string code) => $"urn:redislocking:problem:{code}";
+    public static string GetTypeUri(string code) => $"urn:redislocking:problem:{code}";
 
     /// <summary>Returns the detail for an error response from ASP.NET Core, which has none.</summary>
-    public static string? DetailOfStatus(int status) => status switch
+    public static string? GetDefaultDetail(int status) => status switch
     {
         StatusCodes.Status400BadRequest => "A value in the query or in a header has the wrong type. The allowed values are in /openapi/v1.json.",
         StatusCodes.Status401Unauthorized => "Send an API key: Authorization: Bearer KEY.",
@@ -44,7 +44,7 @@ internal static class ProblemCodes
     };
 
     /// <summary>Returns the code for an error response from ASP.NET Core.</summary>
-    public static string OfStatus(int status) => status switch
+    public static string FromStatus(int status) => status switch
     {
         StatusCodes.Status401Unauthorized => Unauthorized,
         StatusCodes.Status403Forbidden => Forbidden,

@@ -1,13 +1,13 @@
 namespace RedisLocking.Server.Problems;
 
 /// <summary>The exception that is thrown when a request can't be processed. It's converted to a problem details response with its message.</summary>
-internal sealed class ProblemException(int status, string code, string message, (string Name, object? Value)? more = null) : Exception(message)
+internal sealed class ProblemException(int status, string code, string message, (string Name, object? Value)? extension = null) : Exception(message)
 {
     /// <summary>
     /// The advice for a Redis server that is out of memory. The service can't determine what uses the memory. A deleted value remains in the history, if
     /// that's enabled.
     /// </summary>
-    public const string CureOfFull =
+    public const string OutOfMemoryAdvice =
         "Give Redis more memory, or find out what uses it: held locks, the service's idempotency records, values, or other programs. " +
         "Delete values and their history only if they are the cause.";
 
@@ -16,15 +16,15 @@ internal sealed class ProblemException(int status, string code, string message, 
     public string Code => code;
 
     /// <summary>Gets an extension property of the problem, or null.</summary>
-    public (string Name, object? Value)? More => more;
+    public (string Name, object? Value)? Extension => extension;
 
     /// <summary>Creates the exception for a name that the API key doesn't allow.</summary>
-    public static ProblemException OtherPrefix() => new(StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "The API key does not allow this name.");
+    public static ProblemException NameNotAllowed() => new(StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "The API key does not allow this name.");
 
     /// <summary>Creates the exception for a write that doesn't fit in the memory of Redis.</summary>
     /// <param name="cause">A sentence that describes the cause.</param>
     public static ProblemException StoreFull(string cause) => new(
-        StatusCodes.Status507InsufficientStorage, ProblemCodes.StoreFull, $"{cause} Nothing was changed. {CureOfFull}");
+        StatusCodes.Status507InsufficientStorage, ProblemCodes.StoreFull, $"{cause} Nothing was changed. {OutOfMemoryAdvice}");
 
     /// <summary>Creates the exception for a request that wasn't sent to Redis because previous calls are still pending.</summary>
     public static ProblemException NotSent() =>
@@ -33,6 +33,6 @@ internal sealed class ProblemException(int status, string code, string message, 
     public static ProblemException BadRequest(string message) => new(StatusCodes.Status400BadRequest, ProblemCodes.BadRequest, message);
 
     /// <summary>Creates a 400 problem from the message of an <see cref="ArgumentException"/>, without the parameter name.</summary>
-    public static ProblemException BadRequest(ArgumentException mistake, string before = "") =>
-        BadRequest(before + mistake.Message.Split(" (Parameter", 2)[0]);
+    public static ProblemException BadRequest(ArgumentException exception, string prefix = "") =>
+        BadRequest(prefix + exception.Message.Split(" (Parameter", 2)[0]);
 }

@@ -14,41 +14,41 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        if (Answer(httpContext, exception) is not { } answer)
+        if (CreateResponse(httpContext, exception) is not { } response)
             return false;
-        await answer.ExecuteAsync(httpContext);
+        await response.ExecuteAsync(httpContext);
         return true;
     }
 
     private static bool IsOutOfMemory(Exception exception) =>
         exception.InnerException is StoreFailure failure && failure.Message.Contains("OOM command not allowed", StringComparison.Ordinal);
 
-    private IResult? Answer(HttpContext context, Exception exception)
+    private IResult? CreateResponse(HttpContext context, Exception exception)
     {
         switch (exception)
         {
             case ProblemException problem:
                 if (problem.Status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable)
-                    ServiceProblems.SetRetryAfter(context, ServiceProblems.UsualPause);
-                return problem.More is { } more
-                    ? ServiceProblems.Of(problem.Status, problem.Code, title: null, problem.Message, more)
-                    : ServiceProblems.Of(problem.Status, problem.Code, title: null, problem.Message);
+                    ServiceProblems.SetRetryAfter(context, ServiceProblems.DefaultRetryAfter);
+                return problem.Extension is { } extension
+                    ? ServiceProblems.Create(problem.Status, problem.Code, title: null, problem.Message, extension)
+                    : ServiceProblems.Create(problem.Status, problem.Code, title: null, problem.Message);
 
             case LockUnavailableException { IsOtherKind: true } otherKind:
-                return ServiceProblems.OtherKind(otherKind.Message);
+                return ServiceProblems.LockTypeMismatch(otherKind.Message);
 
             case LockUnavailableException or StoreUnavailableException { MayHaveHappened: false }
                 when exception.InnerException is StoreFailure failure && ServerErrors.IsRefusedCommand(failure.Message):
                 _logger.StoreUnavailable(exception.Message);
-                return ServiceProblems.CommandRefused(context);
+                return ServiceProblems.CommandRejected(context);
 
             case StoreUnavailableException { MayHaveHappened: false } when IsOutOfMemory(exception):
                 _logger.StoreFull(exception.Message);
-                return Answer(context, ProblemException.StoreFull("Redis has reached its maxmemory."));
+                return CreateResponse(context, ProblemException.StoreFull("Redis has reached its maxmemory."));
 
             case LockUnavailableException when IsOutOfMemory(exception):
                 _logger.StoreFull(exception.Message);
-                return ServiceProblems.NoRoomForLocks(context);
+                return ServiceProblems.OutOfMemory(context);
 
             case LockUnavailableException unavailable:
                 _logger.StoreUnavailable(unavailable.Message);
@@ -63,8 +63,8 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
                 _logger.StoreUnavailable(lost.Message);
                 return ServiceProblems.Unavailable(context);
 
-            case BadHttpRequestException bad:
-                return ServiceProblems.Of(bad.StatusCode, ProblemCodes.OfStatus(bad.StatusCode), title: null, bad.Message);
+            case BadHttpRequestException badRequest:
+                return ServiceProblems.Create(badRequest.StatusCode, ProblemCodes.FromStatus(badRequest.StatusCode), title: null, badRequest.Message);
 
             // The client has disconnected.
             case OperationCanceledException when context.RequestAborted.IsCancellationRequested:

@@ -8,26 +8,26 @@ namespace RedisLocking.Server.Problems;
 internal static class ServiceProblems
 {
     /// <summary>The default value of the Retry-After header.</summary>
-    public static readonly TimeSpan UsualPause = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan DefaultRetryAfter = TimeSpan.FromSeconds(1);
 
-    public static ProblemHttpResult Conflict(HttpContext context) => Later(
+    public static ProblemHttpResult Conflict(HttpContext context) => CreateRetryable(
         context, StatusCodes.Status409Conflict, ProblemCodes.Conflict, "The lock is held", "Another caller held the lock for the entire wait of the request.");
 
-    public static ProblemHttpResult SomebodyElseLeads(HttpContext context) => Later(
+    public static ProblemHttpResult LeaderExists(HttpContext context) => CreateRetryable(
         context,
         StatusCodes.Status409Conflict,
         ProblemCodes.Conflict,
         "Another candidate is the leader",
         "Another candidate was the leader for the entire wait of the request.");
 
-    public static ProblemHttpResult Unavailable(HttpContext context) => Later(
+    public static ProblemHttpResult Unavailable(HttpContext context) => CreateRetryable(
         context,
         StatusCodes.Status503ServiceUnavailable,
         ProblemCodes.Unavailable,
         "The locks are unavailable",
         "The lock store did not respond. It is unknown whether the request was applied. Try again.");
 
-    public static ProblemHttpResult CommandRefused(HttpContext context) => Later(
+    public static ProblemHttpResult CommandRejected(HttpContext context) => CreateRetryable(
         context,
         StatusCodes.Status503ServiceUnavailable,
         ProblemCodes.Unavailable,
@@ -38,72 +38,72 @@ internal static class ServiceProblems
     /// Creates the response for a lock that doesn't fit in the memory of Redis. The status is 503 instead of 507, because lock clients retry only after a
     /// 503, and memory becomes available as leases end.
     /// </summary>
-    public static ProblemHttpResult NoRoomForLocks(HttpContext context) => Later(
+    public static ProblemHttpResult OutOfMemory(HttpContext context) => CreateRetryable(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.StoreFull, "Redis is full",
-        $"Redis has reached its maxmemory, so no lock can be acquired. Leases can still be renewed and released. {ProblemException.CureOfFull}");
+        $"Redis has reached its maxmemory, so no lock can be acquired. Leases can still be renewed and released. {ProblemException.OutOfMemoryAdvice}");
 
-    public static ProblemHttpResult Stopping(HttpContext context) => Later(
+    public static ProblemHttpResult ShuttingDown(HttpContext context) => CreateRetryable(
         context,
         StatusCodes.Status503ServiceUnavailable,
         ProblemCodes.Unavailable,
         "The service instance is shutting down",
         "The waiting request was canceled and acquired nothing. Try again, so that another instance processes it.");
 
-    public static ProblemHttpResult TooManyWait(HttpContext context, int maxCount) => Later(
+    public static ProblemHttpResult TooManyWaiters(HttpContext context, int maxCount) => CreateRetryable(
         context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many waiting requests",
         $"This service instance has reached its limit of {maxCount} waiting requests and streams, or the memory limit for them. " +
         "Try again later, or without a wait.");
 
-    public static ProblemHttpResult TooManyListen(HttpContext context, int most) => Later(
+    public static ProblemHttpResult TooManyListeners(HttpContext context, int maxCount) => CreateRetryable(
         context,
         StatusCodes.Status429TooManyRequests,
         ProblemCodes.TooManyRequests,
         "Too many event streams",
-        $"This service instance has reached its limit of {most} event streams. Try again later.");
+        $"This service instance has reached its limit of {maxCount} event streams. Try again later.");
 
     /// <summary>Creates the response for a lock that is held as a different lock type.</summary>
     /// <param name="message">A message with the held and the requested lock type.</param>
-    public static ProblemHttpResult OtherKind(string message) => Of(
+    public static ProblemHttpResult LockTypeMismatch(string message) => Create(
         StatusCodes.Status422UnprocessableEntity, ProblemCodes.OtherKind, "The lock is held as a different type", message);
 
-    public static ProblemHttpResult InProgress(HttpContext context) => Later(
+    public static ProblemHttpResult InProgress(HttpContext context) => CreateRetryable(
         context, StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The first request is still in progress",
         "A request with this Idempotency-Key is in progress. Retry to get its outcome.");
 
-    public static ProblemHttpResult LeaseGone() => Of(
+    public static ProblemHttpResult LeaseGone() => Create(
         StatusCodes.Status410Gone,
         ProblemCodes.LeaseGone,
         "The lease is no longer valid",
         "The lease expired, was released, or was force-released by an administrator. Another caller might hold the lock.");
 
-    public static ProblemHttpResult RequestOver() => Of(
+    public static ProblemHttpResult RequestFinished() => Create(
         StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The request is no longer valid",
         "The lease of the first request with this Idempotency-Key is no longer valid, or that request was withdrawn. Use a new key for a new request.");
 
-    public static ProblemHttpResult NotHeld() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "The lock is free", "The lock has no holder.");
+    public static ProblemHttpResult NotHeld() => Create(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "The lock is free", "The lock has no holder.");
 
-    public static ProblemHttpResult OtherHolder() => Of(
+    public static ProblemHttpResult NotHolder() => Create(
         StatusCodes.Status410Gone,
         ProblemCodes.LeaseGone,
         "The lease is no longer valid",
         "The lease in the query does not hold the lock. Nothing was released.");
 
-    public static ProblemHttpResult NobodyLeads() => Of(
+    public static ProblemHttpResult NoLeader() => Create(
         StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no leader", "The election has no leader, or the leader has no value yet.");
 
-    public static ProblemHttpResult OtherPrefix() => Of(
+    public static ProblemHttpResult NameNotAllowed() => Create(
         StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied", "The API key does not allow this name.");
 
-    public static ProblemHttpResult UnrestrictedKeyRequired() => Of(
+    public static ProblemHttpResult UnrestrictedKeyRequired() => Create(
         StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied",
         "This operation affects all names, but the API key is restricted to prefixes. Use a key without prefixes.");
 
     public static ProblemHttpResult NoValue() =>
-        Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no value", "No value was stored with this key, or it was deleted.");
+        Create(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no value", "No value was stored with this key, or it was deleted.");
 
     /// <summary>Creates the response for a failed version check.</summary>
     /// <param name="version">The current version, or 0 if the value doesn't exist.</param>
-    public static ProblemHttpResult Stale(long version) => Of(
+    public static ProblemHttpResult Stale(long version) => Create(
         StatusCodes.Status412PreconditionFailed,
         ProblemCodes.Stale,
         "The value has changed",
@@ -112,14 +112,14 @@ internal static class ServiceProblems
 
     /// <summary>Creates the response for a sequence with too few numbers.</summary>
     /// <param name="left">The count of remaining numbers.</param>
-    public static ProblemHttpResult Exhausted(long left) => Of(
+    public static ProblemHttpResult Exhausted(long left) => Create(
         StatusCodes.Status409Conflict,
         ProblemCodes.Exhausted,
         "The sequence is exhausted",
         "The sequence has fewer numbers left than were requested. No numbers were taken.",
         ("left", left));
 
-    public static ProblemHttpResult NotLast() => Of(
+    public static ProblemHttpResult NumbersNotReturned() => Create(
         StatusCodes.Status409Conflict,
         ProblemCodes.OutOfRange,
         "The numbers were not returned",
@@ -127,7 +127,7 @@ internal static class ServiceProblems
 
     /// <summary>Creates the response for a query whose range doesn't match the sequence.</summary>
     /// <param name="range">The stored range of the sequence.</param>
-    public static ProblemHttpResult OtherRange(SequenceOptions range) => Of(
+    public static ProblemHttpResult RangeMismatch(SequenceOptions range) => Create(
         StatusCodes.Status409Conflict,
         ProblemCodes.OutOfRange,
         "The sequence has a different range",
@@ -136,27 +136,27 @@ internal static class ServiceProblems
     /// <summary>Creates the response for a versioned store that didn't respond.</summary>
     /// <param name="context">The request.</param>
     /// <param name="mayHaveHappened">Whether the request might have been applied.</param>
-    public static ProblemHttpResult StoreUnavailable(HttpContext context, bool mayHaveHappened) => Later(
+    public static ProblemHttpResult StoreUnavailable(HttpContext context, bool mayHaveHappened) => CreateRetryable(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The store is unavailable",
         mayHaveHappened
             ? "The store did not respond. It is unknown whether the request was applied. If it was, it was applied completely and once. "
                 + "Check this before you try again."
             : "The store did not respond. Nothing was changed. Try again.");
 
-    public static ProblemHttpResult Of(int status, string code, string? title, string detail, params ReadOnlySpan<(string Name, object? Value)> more)
+    public static ProblemHttpResult Create(int status, string code, string? title, string detail, params ReadOnlySpan<(string Name, object? Value)> extensions)
     {
-        var problem = TypedResults.Problem(detail, statusCode: status, title: title, type: ProblemCodes.TypeOf(code));
-        foreach (var (name, value) in more)
+        var problem = TypedResults.Problem(detail, statusCode: status, title: title, type: ProblemCodes.GetTypeUri(code));
+        foreach (var (name, value) in extensions)
             problem.ProblemDetails.Extensions[name] = value;
         return problem;
     }
 
-    private static ProblemHttpResult Later(HttpContext context, int status, string code, string title, string detail)
+    private static ProblemHttpResult CreateRetryable(HttpContext context, int status, string code, string title, string detail)
     {
-        SetRetryAfter(context, UsualPause);
-        return Of(status, code, title, detail);
+        SetRetryAfter(context, DefaultRetryAfter);
+        return Create(status, code, title, detail);
     }
 
-    public static void SetRetryAfter(HttpContext context, TimeSpan pause) =>
-        context.Response.Headers.RetryAfter = Math.Ceiling(pause.TotalSeconds).ToString(CultureInfo.InvariantCulture);
+    public static void SetRetryAfter(HttpContext context, TimeSpan delay) =>
+        context.Response.Headers.RetryAfter = Math.Ceiling(delay.TotalSeconds).ToString(CultureInfo.InvariantCulture);
 }

@@ -13,51 +13,51 @@ namespace RedisLocking.Server.Reserve;
 /// </remarks>
 /// <param name="limit">The limit.</param>
 /// <param name="read">Reads the memory, as <see cref="RedisMemory"/> does.</param>
-/// <param name="longestWait">The maximum time that a write waits for readings and for other writes.</param>
+/// <param name="maxWait">The maximum time that a write waits for readings and for other writes.</param>
 /// <param name="time">The clock.</param>
 internal sealed class LockReserve(
-    MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> read, TimeSpan longestWait, TimeProvider time) : IDisposable
+    MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> read, TimeSpan maxWait, TimeProvider time) : IDisposable
 {
     // The number of service instances that can use their shares of the available memory concurrently.
     private const int Shares = 16;
-    private const long LargestShare = 4 * 1024 * 1024;
+    private const long MaxShareBytes = 4 * 1024 * 1024;
 
     // The index can exceed the limit by one eighth, because an operator must list the values to find the ones to delete.
-    private const int PartForIndex = 8;
+    private const int IndexHeadroomDivisor = 8;
 
-    private static readonly TimeSpan LongestAge = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PauseForWrites = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MaxReadingAge = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RereadDelay = TimeSpan.FromMilliseconds(5);
 
     // Writes are admitted one at a time, in order. This semaphore guards the next two fields.
-    private readonly SemaphoreSlim _turn = new(1, 1);
-    private Reading? _last;
-    private long _unseenBytes;
+    private readonly SemaphoreSlim _semaphore = new(1, 1);
+    private Reading? _lastReading;
+    private long _unmeasuredBytes;
 
-    private long _readings;
-    private long _unansweredBytes;
-    private long _refused;
+    private long _readingCount;
+    private long _pendingBytes;
+    private long _rejected;
 
     /// <summary>Gets the number of writes that were rejected at the limit.</summary>
-    public long Refused => Interlocked.Read(ref _refused);
+    public long Rejected => Interlocked.Read(ref _rejected);
 
     /// <summary>Waits until a write can be sent.</summary>
     /// <returns>An object to dispose when Redis has replied to the write, or null if the limit has no effect on this Redis server.</returns>
     /// <exception cref="ProblemException">The write doesn't fit, or Redis didn't respond.</exception>
     public async Task<IDisposable?> AdmitAsync(Growth growth, CancellationToken cancellationToken)
     {
-        var readingsBefore = Interlocked.Read(ref _readings);
-        using var late = new CancellationTokenSource(longestWait, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        var readingsBefore = Interlocked.Read(ref _readingCount);
+        using var timeout = new CancellationTokenSource(maxWait, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            await _turn.WaitAsync(either.Token);
+            await _semaphore.WaitAsync(linked.Token);
             try
             {
-                return await AdmitInTurnAsync(growth, readingsBefore, either.Token);
+                return await AdmitCoreAsync(growth, readingsBefore, linked.Token);
             }
             finally
             {
-                _turn.Release();
+                _semaphore.Release();
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -66,23 +66,23 @@ internal sealed class LockReserve(
         }
     }
 
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _semaphore.Dispose();
 
-    private async Task<IDisposable?> AdmitInTurnAsync(Growth growth, long readingsBefore, CancellationToken cancellationToken)
+    private async Task<IDisposable?> AdmitCoreAsync(Growth growth, long readingsBefore, CancellationToken cancellationToken)
     {
         for (var hasRead = false; ; hasRead = true)
         {
             // A reading that started after the write arrived is valid for it, no matter how long the reading took.
-            var isNew = _last?.Number > readingsBefore;
-            if (_last is { Servers.Count: > 0 } last && (isNew || time.GetElapsedTime(last.Began) < LongestAge))
+            var isNew = _lastReading?.Number > readingsBefore;
+            if (_lastReading is { Servers.Count: > 0 } last && (isNew || time.GetElapsedTime(last.StartedAt) < MaxReadingAge))
             {
-                if (last.Servers.Min(server => RoomOn(server, growth.IsIndex)) is not { } room)
+                if (last.Servers.Min(server => GetAvailableBytes(server, growth.IsIndex)) is not { } available)
                     return null;
-                var allowance = _unseenBytes == 0 ? room : Math.Min(room / Shares, LargestShare);
-                if (_unseenBytes + growth.Bytes <= allowance)
+                var allowance = _unmeasuredBytes == 0 ? available : Math.Min(available / Shares, MaxShareBytes);
+                if (_unmeasuredBytes + growth.Bytes <= allowance)
                     return Admit(growth.Bytes);
-                if (isNew && growth.Bytes > room)
-                    throw Refuse();
+                if (isNew && growth.Bytes > available)
+                    throw Reject();
             }
             else if (isNew)
             {
@@ -90,7 +90,7 @@ internal sealed class LockReserve(
             }
 
             if (hasRead)
-                await Task.Delay(PauseForWrites, time, cancellationToken);
+                await Task.Delay(RereadDelay, time, cancellationToken);
             await ReadAsync(cancellationToken);
         }
     }
@@ -98,36 +98,36 @@ internal sealed class LockReserve(
     private async Task ReadAsync(CancellationToken cancellationToken)
     {
         // The reading might not include the writes that are in flight.
-        var number = Interlocked.Increment(ref _readings);
-        var began = time.GetTimestamp();
-        var unanswered = Interlocked.Read(ref _unansweredBytes);
-        _last = new Reading(number, began, await read(cancellationToken));
-        _unseenBytes = unanswered;
+        var number = Interlocked.Increment(ref _readingCount);
+        var startedAt = time.GetTimestamp();
+        var pendingBytes = Interlocked.Read(ref _pendingBytes);
+        _lastReading = new Reading(number, startedAt, await read(cancellationToken));
+        _unmeasuredBytes = pendingBytes;
     }
 
-    private long? RoomOn(ServerMemory server, bool isIndex)
+    private long? GetAvailableBytes(ServerMemory server, bool isIndex)
     {
-        var most = limit.On(server);
-        return most + (isIndex ? most / PartForIndex : 0) - server.Used;
+        var maxBytes = limit.GetBytes(server);
+        return maxBytes + (isIndex ? maxBytes / IndexHeadroomDivisor : 0) - server.Used;
     }
 
-    private Admitted Admit(long bytes)
+    private Admission Admit(long bytes)
     {
-        _unseenBytes += bytes;
-        Interlocked.Add(ref _unansweredBytes, bytes);
-        return new Admitted(this, bytes);
+        _unmeasuredBytes += bytes;
+        Interlocked.Add(ref _pendingBytes, bytes);
+        return new Admission(this, bytes);
     }
 
-    private ProblemException Refuse()
+    private ProblemException Reject()
     {
-        Interlocked.Increment(ref _refused);
+        Interlocked.Increment(ref _rejected);
         return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which reserves the rest of its memory for locks.");
     }
 
-    private sealed record Reading(long Number, long Began, IReadOnlyList<ServerMemory> Servers);
+    private sealed record Reading(long Number, long StartedAt, IReadOnlyList<ServerMemory> Servers);
 
-    private sealed class Admitted(LockReserve reserve, long bytes) : IDisposable
+    private sealed class Admission(LockReserve reserve, long bytes) : IDisposable
     {
-        public void Dispose() => Interlocked.Add(ref reserve._unansweredBytes, -bytes);
+        public void Dispose() => Interlocked.Add(ref reserve._pendingBytes, -bytes);
     }
 }

@@ -10,11 +10,11 @@ internal sealed partial class MemoryLimit
 {
     public const string Name = "Store:MemoryLimit";
 
-    public const string Form = "a percentage of the maxmemory of Redis from 1% to 99%, such as 75%, or a size such as 150mb or 2gb";
+    public const string ExpectedFormat = "a percentage of the maxmemory of Redis from 1% to 99%, such as 75%, or a size such as 150mb or 2gb";
 
     public static readonly SettingDefinition Setting = new("MemoryLimit", typeof(string));
 
-    private const decimal LeastBytes = 1_000_000;
+    private const decimal MinBytes = 1_000_000;
 
     private readonly decimal _number;
     private readonly bool _isPercent;
@@ -38,18 +38,18 @@ internal sealed partial class MemoryLimit
             return number is >= 1 and <= 99 ? new MemoryLimit(number, isPercent: true) : null;
         var power = 1 + "kmg".IndexOf(parts["unit"].Value, StringComparison.OrdinalIgnoreCase);
         var bytes = number * (decimal)Math.Pow(parts["binary"].Success ? 1024 : 1000, power);
-        return bytes >= LeastBytes ? new MemoryLimit(bytes, isPercent: false) : null;
+        return bytes >= MinBytes ? new MemoryLimit(bytes, isPercent: false) : null;
     }
 
     /// <summary>Returns the limit in bytes, or null if it's a percentage of an unknown <c>maxmemory</c>.</summary>
-    public long? On(ServerMemory server) => (long?)(_isPercent ? server.Max * _number / 100 : _number);
+    public long? GetBytes(ServerMemory server) => (long?)(_isPercent ? server.Max * _number / 100 : _number);
 
     /// <summary>Returns a warning with advice if the limit reserves no memory for locks on a server, and otherwise null.</summary>
-    public string? WhyIneffective(ServerMemory server)
+    public string? FindWarning(ServerMemory server)
     {
         if (server.Used is null)
             return $"{Name} has no effect, because Redis at {server.Server} does not report its memory usage. Allow its user +info.";
-        if (On(server) is not { } limit)
+        if (GetBytes(server) is not { } limit)
             return $"{Name} has no effect, because Redis at {server.Server} reports no maxmemory. Set one, or specify the limit as a size such as 150mb.";
         if (limit >= server.Max)
             return $"{Name} reserves no memory for locks, because it is not below the maxmemory of Redis at {server.Server}. Lower it.";

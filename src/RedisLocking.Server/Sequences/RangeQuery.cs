@@ -15,14 +15,14 @@ internal readonly record struct RangeQuery(
     [property: FromQuery(Name = "cycle")] bool? Cycle)
 {
     /// <summary>Returns the range, or null if the query doesn't specify one.</summary>
-    public SequenceOptions? Options()
+    public SequenceOptions? ToOptions()
     {
-        return Minimum is null && Maximum is null && Cycle is null ? null : Options(Minimum, Maximum, Cycle);
+        return Minimum is null && Maximum is null && Cycle is null ? null : ToOptions(Minimum, Maximum, Cycle);
     }
 
     /// <summary>Creates a range, with defaults for the values that are null.</summary>
     /// <exception cref="ProblemException">The range is invalid.</exception>
-    public static SequenceOptions Options(long? minimum, long? maximum, bool? cycle)
+    public static SequenceOptions ToOptions(long? minimum, long? maximum, bool? cycle)
     {
         try
         {

@@ -9,50 +9,50 @@ namespace RedisLocking.Server.Sequences;
 /// <summary>Maps <c>/v1/sequences/{name}</c>, which issues unique numbers. The query can specify the range.</summary>
 internal static class SequenceEndpoints
 {
-    private const string NextOrRange = "a JSON object with next, an integer, or range, an object with minimum, maximum and cycle";
-    private const string AddOrReturn = "a JSON object with add, an integer, or return, an object with first and optionally count";
+    private const string ExpectedSetBody = "a JSON object with next, an integer, or range, an object with minimum, maximum and cycle";
+    private const string ExpectedAddBody = "a JSON object with add, an integer, or return, an object with first and optionally count";
 
     public static void MapSequences(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Sequences").WithMetadata(new QueryNames("minimum", "maximum", "cycle"))
-            .AddEndpointFilter(RefuseOtherRangesAsync)
+            .AddEndpointFilter(HandleRangeMismatchAsync)
             .WithMetadata(
-                new ProblemText(
+                new ProblemDescription(
                     StatusCodes.Status409Conflict, "`exhausted`: the sequence has too few numbers left. `out-of-range`: the sequence would leave its range."));
         routes.MapGet("/sequences/{**name}", PeekAsync).WithName("peekSequence").RequireAuthorization(Scopes.StoreRead)
-            .WithSummary("Returns the next number without taking it.").Produces<SequenceAnswer>().Problems(StatusCodes.Status400BadRequest);
+            .WithSummary("Returns the next number without taking it.").Produces<SequenceAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
         routes.MapPost("/sequences/{**name}", NextAsync).WithName("takeNumbers").RequireAuthorization(Scopes.Store)
             .WithSummary("Takes the next numbers.")
             .WithDescription("This operation isn't idempotent. A retry takes different numbers.")
             .Accepts<NextBody>(isOptional: true, "application/json").Produces<RangeAnswer>()
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
                 StatusCodes.Status507InsufficientStorage);
         routes.MapPut("/sequences/{**name}", SetAsync).WithName("setSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Sets the next number or the range.").Accepts<SetBody>("application/json").Produces<SequenceAnswer>()
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
                 StatusCodes.Status507InsufficientStorage);
         routes.MapPatch("/sequences/{**name}", AddAsync).WithName("moveSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Moves a sequence forward or backward, or returns unused numbers.").Accepts<AddBody>("application/json").Produces<SequenceAnswer>()
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
                 StatusCodes.Status507InsufficientStorage);
     }
 
     private static async Task<IResult> PeekAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)
     {
-        if (!context.User.MayUse(requested.Name))
-            return ServiceProblems.OtherPrefix();
-        var next = await store.Sequence(requested.Name, range.Options()).PeekAsync(context.RequestAborted);
+        if (!context.User.CanAccess(requested.Name))
+            return ServiceProblems.NameNotAllowed();
+        var next = await store.Sequence(requested.Name, range.ToOptions()).PeekAsync(context.RequestAborted);
         return TypedResults.Ok(new SequenceAnswer(requested.Name, next));
     }
 
     private static async Task<IResult> NextAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)
     {
-        if (!context.User.MayUse(requested.Name))
-            return ServiceProblems.OtherPrefix();
-        var sequence = store.Sequence(requested.Name, range.Options());
+        if (!context.User.CanAccess(requested.Name))
+            return ServiceProblems.NameNotAllowed();
+        var sequence = store.Sequence(requested.Name, range.ToOptions());
         var body = await JsonRequestBody.ReadAsync(context, SequencesJson.Default.NextBody, "a JSON object, optionally with count, an integer");
         try
         {
@@ -71,47 +71,47 @@ internal static class SequenceEndpoints
 
     private static async Task<IResult> SetAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)
     {
-        if (!context.User.MayUse(requested.Name))
-            return ServiceProblems.OtherPrefix();
-        var sequence = store.Sequence(requested.Name, range.Options());
-        var body = await JsonRequestBody.RequireAsync(context, SequencesJson.Default.SetBody, NextOrRange);
-        if (body is { Range: { } own, Next: null })
+        if (!context.User.CanAccess(requested.Name))
+            return ServiceProblems.NameNotAllowed();
+        var sequence = store.Sequence(requested.Name, range.ToOptions());
+        var body = await JsonRequestBody.ReadRequiredAsync(context, SequencesJson.Default.SetBody, ExpectedSetBody);
+        if (body is { Range: { } newRange, Next: null })
         {
             sequence = store.Sequence(requested.Name);
-            await sequence.SetRangeAsync(RangeQuery.Options(own.Minimum, own.Maximum, own.Cycle), context.RequestAborted);
+            await sequence.SetRangeAsync(RangeQuery.ToOptions(newRange.Minimum, newRange.Maximum, newRange.Cycle), context.RequestAborted);
             return TypedResults.Ok(new SequenceAnswer(requested.Name, await sequence.PeekAsync(context.RequestAborted)));
         }
 
         if (body is not { Next: { } next, Range: null })
-            throw ProblemException.BadRequest($"The body must be {NextOrRange}.");
+            throw ProblemException.BadRequest($"The body must be {ExpectedSetBody}.");
         try
         {
             await sequence.SetAsync(next, context.RequestAborted);
             return TypedResults.Ok(new SequenceAnswer(requested.Name, next));
         }
-        catch (ArgumentOutOfRangeException outside)
+        catch (ArgumentOutOfRangeException exception)
         {
-            throw ProblemException.BadRequest(outside);
+            throw ProblemException.BadRequest(exception);
         }
     }
 
     private static async Task<IResult> AddAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)
     {
-        if (!context.User.MayUse(requested.Name))
-            return ServiceProblems.OtherPrefix();
-        var sequence = store.Sequence(requested.Name, range.Options());
-        var body = await JsonRequestBody.RequireAsync(context, SequencesJson.Default.AddBody, AddOrReturn);
+        if (!context.User.CanAccess(requested.Name))
+            return ServiceProblems.NameNotAllowed();
+        var sequence = store.Sequence(requested.Name, range.ToOptions());
+        var body = await JsonRequestBody.ReadRequiredAsync(context, SequencesJson.Default.AddBody, ExpectedAddBody);
         if (body is { Return: { } unused, Add: null })
             return await ReturnAsync(context, requested, sequence, unused);
         if (body is not { Add: { } add, Return: null })
-            throw ProblemException.BadRequest($"The body must be {AddOrReturn}.");
+            throw ProblemException.BadRequest($"The body must be {ExpectedAddBody}.");
         try
         {
             return TypedResults.Ok(new SequenceAnswer(requested.Name, await sequence.AddAsync(add, context.RequestAborted)));
         }
-        catch (ArgumentOutOfRangeException outside)
+        catch (ArgumentOutOfRangeException exception)
         {
-            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.OutOfRange, outside.Message.Split(" (Parameter", 2)[0]);
+            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.OutOfRange, exception.Message.Split(" (Parameter", 2)[0]);
         }
     }
 
@@ -121,18 +121,18 @@ internal static class SequenceEndpoints
             throw ProblemException.BadRequest("return.first must be 0 or more, and return.count must be 1 or more.");
         var numbers = new SequenceRange(unused.First, unused.Count ?? 1, sequence.Options);
         var isReturned = await sequence.TryReturnAsync(numbers, context.RequestAborted);
-        return isReturned ? TypedResults.Ok(new SequenceAnswer(requested.Name, unused.First)) : ServiceProblems.NotLast();
+        return isReturned ? TypedResults.Ok(new SequenceAnswer(requested.Name, unused.First)) : ServiceProblems.NumbersNotReturned();
     }
 
-    private static async ValueTask<object?> RefuseOtherRangesAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    private static async ValueTask<object?> HandleRangeMismatchAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         try
         {
             return await next(context);
         }
-        catch (SequenceRangeException other)
+        catch (SequenceRangeException exception)
         {
-            return ServiceProblems.OtherRange(other.Range);
+            return ServiceProblems.RangeMismatch(exception.Range);
         }
     }
 }

@@ -14,36 +14,36 @@ namespace RedisLocking.Server.Shutdown;
 internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> options, TimeProvider time, ILogger<Draining> logger)
     : IHostedLifecycleService, IDisposable
 {
-    private readonly CancellationTokenSource _begun = new();
+    private readonly CancellationTokenSource _draining = new();
 
     /// <summary>Gets a value indicating whether the service is shutting down.</summary>
-    public bool HasBegun => _begun.IsCancellationRequested;
+    public bool IsDraining => _draining.IsCancellationRequested;
 
     /// <summary>
     /// Middleware that signals clients to close their connections during shutdown, because a load balancer redirects only new connections. An idle HTTP/1.1
     /// connection remains open, because its client might be sending a request at that moment.
     /// </summary>
-    public async Task SendAwayAsync(HttpContext context, RequestDelegate next)
+    public async Task CloseConnectionsAsync(HttpContext context, RequestDelegate next)
     {
         if (HttpProtocol.IsHttp11(context.Request.Protocol) || HttpProtocol.IsHttp10(context.Request.Protocol))
         {
-            context.Response.OnStarting(CloseAfterAnswerAsync, context.Response);
+            context.Response.OnStarting(CloseAfterResponseAsync, context.Response);
             await next(context);
             return;
         }
 
         // GOAWAY lets the current requests of the connection finish, including waiters and streams.
         var connection = context.Features.Get<IConnectionLifetimeNotificationFeature>();
-        await using var closing = _begun.Token.UnsafeRegister(static state => (state as IConnectionLifetimeNotificationFeature)?.RequestClose(), connection);
+        await using var closing = _draining.Token.UnsafeRegister(static state => (state as IConnectionLifetimeNotificationFeature)?.RequestClose(), connection);
         await next(context);
     }
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        if (HasBegun)
+        if (IsDraining)
             return;
 
-        await _begun.CancelAsync();
+        await _draining.CancelAsync();
         logger.Draining(options.Value.DrainDelay);
         await Task.Delay(options.Value.DrainDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await waiting.CloseAsync();
@@ -59,12 +59,12 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public void Dispose() => _begun.Dispose();
+    public void Dispose() => _draining.Dispose();
 
     // A stream always gets the header, because it sends its headers long before shutdown, which is when the service closes it.
-    private Task CloseAfterAnswerAsync(object state)
+    private Task CloseAfterResponseAsync(object state)
     {
-        if (state is HttpResponse response && (HasBegun || response.ContentType is ServerSentEvents.ContentType))
+        if (state is HttpResponse response && (IsDraining || response.ContentType is ServerSentEvents.ContentType))
             response.Headers.Connection = "close";
         return Task.CompletedTask;
     }

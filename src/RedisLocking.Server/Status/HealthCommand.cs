@@ -19,11 +19,11 @@ internal static class HealthCommand
     public static Task<int> RunAsync()
     {
         var configuration = new ConfigurationBuilder().AddEnvironmentVariables("ASPNETCORE_").AddEnvironmentVariables().Build();
-        return AskAsync(HealthOf(configuration));
+        return CheckAsync(GetHealthUri(configuration));
     }
 
     /// <summary>Returns the URL of the health check on this machine, without TLS if possible.</summary>
-    public static Uri HealthOf(IConfiguration configuration)
+    public static Uri GetHealthUri(IConfiguration configuration)
     {
         var addresses = ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => !address.IsUnixPipe && !address.IsNamedPipe)
             .DefaultIfEmpty(BindingAddress.Parse(DefaultAddress)).ToList();
@@ -35,7 +35,7 @@ internal static class HealthCommand
     /// <summary>Checks the service at the given URL.</summary>
     /// <returns>0 if the service is alive, and otherwise 1.</returns>
     [SuppressMessage("Security", "CA5359", Justification = "The certificate is issued for the name that clients use, and the request contains no secret.")]
-    public static async Task<int> AskAsync(Uri health)
+    public static async Task<int> CheckAsync(Uri healthUri)
     {
         using var handler = new SocketsHttpHandler
         {
@@ -46,12 +46,12 @@ internal static class HealthCommand
         using var http = new HttpClient(handler) { Timeout = WaitTimeout };
         try
         {
-            using var answer = await http.GetAsync(health);
-            return answer.IsSuccessStatusCode ? 0 : 1;
+            using var response = await http.GetAsync(healthUri);
+            return response.IsSuccessStatusCode ? 0 : 1;
         }
-        catch (Exception silence) when (silence is HttpRequestException or OperationCanceledException)
+        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"The service did not respond at {health}: {silence.Message}");
+            await Console.Error.WriteLineAsync($"The service did not respond at {healthUri}: {exception.Message}");
             return 1;
         }
     }

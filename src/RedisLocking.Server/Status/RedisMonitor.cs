@@ -38,14 +38,14 @@ internal sealed class RedisMonitor : BackgroundService
             meter.CreateObservableGauge<int>("redislocking.service.redis.up", () => _up, description: "1 if Redis can renew a lease, and otherwise 0."),
             meter.CreateObservableGauge(
                 "redislocking.service.redis.memory.used",
-                () => OfEachServer(server => server.Used),
+                () => MeasureEachServer(server => server.Used),
                 "By",
                 "The memory that a primary counts toward its maxmemory."),
             meter.CreateObservableGauge(
-                "redislocking.service.redis.memory.max", () => OfEachServer(server => server.Max), "By", "The maxmemory of a primary."),
+                "redislocking.service.redis.memory.max", () => MeasureEachServer(server => server.Max), "By", "The maxmemory of a primary."),
         ];
         meter.CreateObservableCounter(
-            "redislocking.service.writes.refused", () => reserve?.Refused ?? 0, "{request}", "Writes that were rejected at Store:MemoryLimit.");
+            "redislocking.service.writes.refused", () => reserve?.Rejected ?? 0, "{request}", "Writes that were rejected at Store:MemoryLimit.");
     }
 
     /// <summary>Gets the reason why the limit reserves no memory for locks, or null if it does or if there is no limit.</summary>
@@ -62,25 +62,25 @@ internal sealed class RedisMonitor : BackgroundService
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    private async Task MeasureAsync(CancellationToken stopping)
+    private async Task MeasureAsync(CancellationToken stoppingToken)
     {
         var fault = _health.FindFaultAsync();
-        _servers = await _memory.ReadAsync(stopping);
-        var isUp = await fault.WaitAsync(stopping) is null;
+        _servers = await _memory.ReadAsync(stoppingToken);
+        var isUp = await fault.WaitAsync(stoppingToken) is null;
         _up = [new(isUp ? 1 : 0)];
         if (_limit is null || _servers.Count == 0)
             return;
-        var warning = _servers.Select(_limit.WhyIneffective).FirstOrDefault(why => why is not null);
+        var warning = _servers.Select(_limit.FindWarning).FirstOrDefault(reason => reason is not null);
         if (warning is not null && warning != Warning)
-            _logger.NoReserve(warning);
+            _logger.MemoryLimitIneffective(warning);
         Warning = warning;
     }
 
-    private IEnumerable<Measurement<long>> OfEachServer(Func<ServerMemory, long?> bytesOf)
+    private IEnumerable<Measurement<long>> MeasureEachServer(Func<ServerMemory, long?> getBytes)
     {
         foreach (var server in _servers)
         {
-            if (bytesOf(server) is { } bytes)
+            if (getBytes(server) is { } bytes)
                 yield return new Measurement<long>(bytes, new KeyValuePair<string, object?>("server.address", server.Server));
         }
     }

@@ -20,7 +20,7 @@ internal static class StatusEndpoints
 
     public static void MapStatus(this IEndpointRouteBuilder routes) =>
         routes.MapGet("/service", DescribeAsync).WithName("getService").WithTags("Operators").RequireAuthorization()
-            .WithSummary("Describes the service and the caller's permissions.").Produces<ServiceAnswer>().Problems();
+            .WithSummary("Describes the service and the caller's permissions.").Produces<ServiceAnswer>().ProducesProblems();
 
     public static void MapProbes(this IEndpointRouteBuilder routes)
     {
@@ -32,16 +32,16 @@ internal static class StatusEndpoints
     private static async Task<Ok<ServiceAnswer>> DescribeAsync(
         HttpContext context, StoreKind store, StoreHealth health, ApiKeyRing keys, ILockProvider locks, IHostEnvironment environment)
     {
-        string[] All(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
-        var answers = await health.IsAnsweringAsync(context.RequestAborted);
-        var eviction = answers ? await ProviderFeatures.Of(locks).GetWarningAsync(context.RequestAborted) : null;
+        string[] GetClaimValues(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
+        var isResponding = await health.IsRespondingAsync(context.RequestAborted);
+        var eviction = isResponding ? await ProviderFeatures.From(locks).GetWarningAsync(context.RequestAborted) : null;
         var warnings = $"{eviction} {context.RequestServices.GetService<RedisMonitor>()?.Warning}".Trim();
-        var caller = new CallerAnswer(context.User.Identity?.Name ?? "", All(CallerClaims.Scope), All(CallerClaims.Prefix));
+        var caller = new CallerAnswer(context.User.Identity?.Name ?? "", GetClaimValues(CallerClaims.Scope), GetClaimValues(CallerClaims.Prefix));
         return TypedResults.Ok(new ServiceAnswer(Version, store.IsRedis ? "redis" : "memory", Environment.MachineName, caller, environment.IsDevelopment())
         {
-            StoreAnswers = answers,
+            StoreAnswers = isResponding,
             StoreWarning = warnings.Length > 0 ? warnings : null,
-            ApiKeysMistake = context.User.HasClaim(CallerClaims.Scope, Scopes.Admin) ? keys.Mistake : null,
+            ApiKeysMistake = context.User.HasClaim(CallerClaims.Scope, Scopes.Admin) ? keys.Error : null,
         });
     }
 }

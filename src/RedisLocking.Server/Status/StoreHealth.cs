@@ -9,14 +9,14 @@ namespace RedisLocking.Server.Status;
 /// </summary>
 internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHealthCheck
 {
-    private static readonly TimeSpan Counts = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
     private static readonly RedisScript Probe = RedisScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
 
     // Each service instance probes a random hash slot, so that the loss of one cluster shard doesn't make all instances unready.
     private readonly LockName _name = $"probe:{Guid.NewGuid():N}";
     private readonly Lock _gate = new();
     private Task<string?>? _last;
-    private long _began;
+    private long _startedAt;
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -25,11 +25,11 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
     }
 
     /// <summary>Returns whether the check succeeds within a second.</summary>
-    public async Task<bool> IsAnsweringAsync(CancellationToken cancellationToken)
+    public async Task<bool> IsRespondingAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await FindFaultAsync().WaitAsync(Counts, time, cancellationToken) is null;
+            return await FindFaultAsync().WaitAsync(CheckPeriod, time, cancellationToken) is null;
         }
         catch (TimeoutException)
         {
@@ -43,10 +43,10 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
         lock (_gate)
         {
             var isRunning = _last is { IsCompleted: false };
-            var isFresh = _last is not null && time.GetElapsedTime(_began) < Counts;
+            var isFresh = _last is not null && time.GetElapsedTime(_startedAt) < CheckPeriod;
             if (isRunning || isFresh)
                 return _last!;
-            _began = time.GetTimestamp();
+            _startedAt = time.GetTimestamp();
             _last = Task.Run(ProbeAsync);
             return _last;
         }
@@ -59,7 +59,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
             return null;
         try
         {
-            var call = scripts.CreateCall(Probe, scripts.Runner.Keys.Of(_name).Lock);
+            var call = scripts.CreateCall(Probe, scripts.Runner.Keys.ForLock(_name).Lock);
             await call.RunAsync([], CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return null;
         }

@@ -11,12 +11,12 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     public const int MaxPending = 10_000;
 
     // A failover takes seconds, so retry quickly at first. During a longer outage, retry less often.
-    private static readonly TimeSpan ShortPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ShortRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongRetryDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortOutage = TimeSpan.FromMinutes(2);
 
     // How long shutdown waits for pending cleanups. It's measured with the system clock, because an injected clock might be frozen.
-    private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ThrottledLogger _logger = new(logger, time);
     private readonly Lock _gate = new();
@@ -25,38 +25,38 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     private readonly CancellationTokenSource _stopped = new();
 
     /// <summary>Removes an idempotency record. If the store is unavailable, the step is retried in the background.</summary>
-    /// <param name="what">The step, as the subject of a sentence in the log.</param>
-    /// <param name="lasts">The time after which the record has expired.</param>
+    /// <param name="description">The step, as the subject of a sentence in the log.</param>
+    /// <param name="ttl">The time after which the record has expired.</param>
     /// <param name="step">The step, which must be idempotent.</param>
-    public async Task RunForRecordAsync(string what, TimeSpan lasts, Func<Task> step)
+    public async Task RunForRecordAsync(string description, TimeSpan ttl, Func<Task> step)
     {
         if (!await TryAsync(step))
-            Schedule(_records, key: new object(), what, lasts, step);
+            Schedule(_records, key: new object(), description, ttl, step);
     }
 
     /// <summary>Runs a step that can release a lease. If the store is unavailable, the step is retried in the background.</summary>
     /// <inheritdoc cref="RetryForLease" path="/param"/>
-    public async Task RunForLeaseAsync(object key, string what, TimeSpan lasts, Func<Task> step)
+    public async Task RunForLeaseAsync(object key, string description, TimeSpan ttl, Func<Task> step)
     {
         if (!await TryAsync(step))
-            RetryForLease(key, what, lasts, step);
+            RetryForLease(key, description, ttl, step);
     }
 
     /// <summary>Retries a failed step until the store responds. Does nothing if a cleanup with an equal key is already pending.</summary>
     /// <param name="key">Identifies the cleanup. For a release, it's the handle of the lease.</param>
-    /// <param name="what">The step, as the subject of a sentence in the log.</param>
-    /// <param name="lasts">The time after which the lease has expired.</param>
+    /// <param name="description">The step, as the subject of a sentence in the log.</param>
+    /// <param name="ttl">The time after which the lease has expired.</param>
     /// <param name="step">The step, which must be idempotent.</param>
-    public void RetryForLease(object key, string what, TimeSpan lasts, Func<Task> step) => Schedule(_leases, key, what, lasts, step);
+    public void RetryForLease(object key, string description, TimeSpan ttl, Func<Task> step) => Schedule(_leases, key, description, ttl, step);
 
     // All requests have completed by now, and the connections are still open.
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(GetPending()).WaitAsync(LastChance, TimeProvider.System, cancellationToken)
+        await Task.WhenAll(GetPending()).WaitAsync(ShutdownTimeout, TimeProvider.System, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var remaining = GetPending().Count(cleanup => !cleanup.IsCompleted);
         if (remaining > 0)
-            _logger.CleanupsLeft(remaining);
+            _logger.CleanupsPending(remaining);
         await _stopped.CancelAsync();
     }
 
@@ -91,7 +91,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
             return [.. _leases.Values, .. _records.Values];
     }
 
-    private void Schedule(Dictionary<object, Task> pending, object key, string what, TimeSpan lasts, Func<Task> step)
+    private void Schedule(Dictionary<object, Task> pending, object key, string description, TimeSpan ttl, Func<Task> step)
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         bool hasCapacity;
@@ -106,12 +106,12 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
 
         if (!hasCapacity)
         {
-            _logger.CleanupGivenUp(what);
+            _logger.CleanupAbandoned(description);
             return;
         }
 
-        _logger.CleanupRepeated(what);
-        _ = RepeatAsync(what, lasts, step).ContinueWith(
+        _logger.CleanupRetrying(description);
+        _ = RetryAsync(description, ttl, step).ContinueWith(
             _ =>
             {
                 lock (_gate)
@@ -121,22 +121,22 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
             TaskScheduler.Default);
     }
 
-    private async Task RepeatAsync(string what, TimeSpan lasts, Func<Task> step)
+    private async Task RetryAsync(string description, TimeSpan ttl, Func<Task> step)
     {
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         var stopped = _stopped.Token;
-        while (time.GetElapsedTime(began) is var elapsed && elapsed < lasts)
+        while (time.GetElapsedTime(startedAt) is var elapsed && elapsed < ttl)
         {
-            await Task.Delay(elapsed < ShortOutage ? ShortPause : LongPause, time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(elapsed < ShortOutage ? ShortRetryDelay : LongRetryDelay, time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopped.IsCancellationRequested)
                 return;
             if (await TryAsync(step))
             {
-                _logger.CleanupDone(what);
+                _logger.CleanupDone(description);
                 return;
             }
         }
 
-        _logger.CleanupGivenUp(what);
+        _logger.CleanupAbandoned(description);
     }
 }

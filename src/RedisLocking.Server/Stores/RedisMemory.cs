@@ -11,7 +11,7 @@ internal sealed class RedisMemory(StoreConnection connection)
     /// <summary>Returns the memory usage of each primary that replies in time.</summary>
     public async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
-        var (primaries, _) = await connection.TryAskAsync(
+        var (primaries, _) = await connection.TryQueryAsync(
             async () => ClientView.Primaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
         var servers = await Task.WhenAll((primaries ?? []).Select(server => ReadAsync(server, cancellationToken)));
         cancellationToken.ThrowIfCancellationRequested();
@@ -20,15 +20,15 @@ internal sealed class RedisMemory(StoreConnection connection)
 
     private async Task<ServerMemory?> ReadAsync(IServer server, CancellationToken cancellationToken)
     {
-        var (info, failure) = await connection.TryAskAsync(() => server.InfoRawAsync("memory"), cancellationToken);
+        var (info, failure) = await connection.TryQueryAsync(() => server.InfoRawAsync("memory"), cancellationToken);
         if (failure is not (null or RedisCommandException) && !ServerErrors.IsRefusedCommand(failure.Message))
             return null;
 
         // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.
-        var used = Number("used_memory") - (Number("mem_not_counted_for_evict") ?? 0);
-        return new ServerMemory(EndPointText.Of(server.EndPoint), used, Number("maxmemory") is > 0 and var max ? max : null);
+        var used = ReadNumber("used_memory") - (ReadNumber("mem_not_counted_for_evict") ?? 0);
+        return new ServerMemory(EndPointText.Of(server.EndPoint), used, ReadNumber("maxmemory") is > 0 and var max ? max : null);
 
-        long? Number(string field) => long.TryParse(ServerQuestion.Field(info, field), CultureInfo.InvariantCulture, out var number) ? number : null;
+        long? ReadNumber(string field) => long.TryParse(ServerQuestion.Field(info, field), CultureInfo.InvariantCulture, out var number) ? number : null;
     }
 }
 

@@ -49,7 +49,7 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
     /// <summary>
     /// Registers an action that runs when the connection is opened, and again for each replacement. Register it before the connection is first used.
     /// </summary>
-    public void WhenOpened(Action<IConnectionMultiplexer> act) => _connection.WhenOpened(act);
+    public void WhenOpened(Action<IConnectionMultiplexer> action) => _connection.WhenOpened(action);
 
     /// <summary>Returns the connection, and opens it if necessary.</summary>
     /// <exception cref="TimeoutException">The connection was not opened within the operation deadline.</exception>
@@ -63,17 +63,17 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
 
     /// <summary>Runs a call to Redis.</summary>
     /// <inheritdoc cref="OpenAsync"/>
-    public async Task<T> AskAsync<T>(Func<IConnectionMultiplexer, Task<T>> ask, CancellationToken cancellationToken)
+    public async Task<T> ExecuteAsync<T>(Func<IConnectionMultiplexer, Task<T>> operation, CancellationToken cancellationToken)
     {
         var redis = await OpenAsync(cancellationToken);
 
         // The Redis client has no timeout of its own. Yield, so that the caller doesn't continue on the client's reader thread.
-        return await ask(redis).WaitAsync(_deadline, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return await operation(redis).WaitAsync(_deadline, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
     /// <summary>Runs a query, and returns its result or the exception. It waits no longer than the operation deadline.</summary>
-    public async Task<(T? Answer, Exception? Failure)> TryAskAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken) =>
-        await ServerQuestion.AskAsync(ask, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    public async Task<(T? Result, Exception? Failure)> TryQueryAsync<T>(Func<Task<T>> operation, CancellationToken cancellationToken) =>
+        await ServerQuestion.AskAsync(operation, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public async ValueTask DisposeAsync()
     {

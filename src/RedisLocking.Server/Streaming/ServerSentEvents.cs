@@ -17,14 +17,14 @@ internal static class ServerSentEvents
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The interval of the heartbeat comments, which keep proxies from closing an idle stream.</summary>
-    private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns whether the request accepts an event stream.</summary>
-    public static bool IsWanted(HttpRequest request) =>
-        request.GetTypedHeaders().Accept.Any(one => one.Quality != 0 && one.MediaType.Equals(ContentType, StringComparison.OrdinalIgnoreCase));
+    public static bool IsRequested(HttpRequest request) =>
+        request.GetTypedHeaders().Accept.Any(accepted => accepted.Quality != 0 && accepted.MediaType.Equals(ContentType, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Formats an event. A client that reconnects sends the last ID that it received.</summary>
-    public static byte[] Message<T>(string type, T data, JsonTypeInfo<T> json, string? id = null)
+    public static byte[] FormatEvent<T>(string type, T data, JsonTypeInfo<T> json, string? id = null)
     {
         var idLine = id is null ? "" : $"id: {id}\n";
 
@@ -33,48 +33,48 @@ internal static class ServerSentEvents
     }
 
     /// <summary>Formats a message that only sets the ID that a client sends when it reconnects. Clients raise no event for it.</summary>
-    public static byte[] Position(string id) => Encoding.UTF8.GetBytes($"id: {id}\n\n");
+    public static byte[] FormatId(string id) => Encoding.UTF8.GetBytes($"id: {id}\n\n");
 
     /// <summary>Sends the events until there are no more.</summary>
     /// <param name="response">The response, which has not started yet.</param>
     /// <param name="messages">The events.</param>
     /// <param name="time">The clock for heartbeats and write timeouts.</param>
-    /// <param name="leaving">Canceled when the client disconnects or the service shuts down. The response then completes without an error.</param>
-    public static async Task SendAsync(HttpResponse response, IAsyncEnumerable<byte[]> messages, TimeProvider time, CancellationToken leaving)
+    /// <param name="cancellationToken">Canceled when the client disconnects or the service shuts down. The response then completes without an error.</param>
+    public static async Task SendAsync(HttpResponse response, IAsyncEnumerable<byte[]> messages, TimeProvider time, CancellationToken cancellationToken)
     {
         response.ContentType = ContentType;
         response.Headers.CacheControl = "no-cache, no-store";
         response.Headers["X-Accel-Buffering"] = "no";
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(leaving);
-        var next = messages.GetAsyncEnumerator(stop.Token);
-        var more = Task.FromResult(false);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var enumerator = messages.GetAsyncEnumerator(stop.Token);
+        var moveNext = Task.FromResult(false);
         try
         {
-            await response.Body.WriteAsync(": events follow\n\n"u8.ToArray(), leaving);
-            using var heartbeat = new PeriodicTimer(Heartbeat, time);
-            var beat = heartbeat.WaitForNextTickAsync(leaving).AsTask();
-            more = next.MoveNextAsync().AsTask();
+            await response.Body.WriteAsync(": events follow\n\n"u8.ToArray(), cancellationToken);
+            using var heartbeat = new PeriodicTimer(HeartbeatInterval, time);
+            var nextHeartbeat = heartbeat.WaitForNextTickAsync(cancellationToken).AsTask();
+            moveNext = enumerator.MoveNextAsync().AsTask();
             while (true)
             {
                 // Flush only when no event is ready, so that available events are sent together.
-                if (!more.IsCompleted)
-                    await response.Body.FlushAsync(leaving);
-                if (await Task.WhenAny(more, beat) == more)
+                if (!moveNext.IsCompleted)
+                    await response.Body.FlushAsync(cancellationToken);
+                if (await Task.WhenAny(moveNext, nextHeartbeat) == moveNext)
                 {
-                    if (!await more)
+                    if (!await moveNext)
                         return;
-                    await WriteAsync(response, next.Current, time, leaving);
-                    more = next.MoveNextAsync().AsTask();
+                    await WriteAsync(response, enumerator.Current, time, cancellationToken);
+                    moveNext = enumerator.MoveNextAsync().AsTask();
                 }
                 else
                 {
-                    await beat;
-                    await WriteAsync(response, ": still here\n\n"u8.ToArray(), time, leaving);
-                    beat = heartbeat.WaitForNextTickAsync(leaving).AsTask();
+                    await nextHeartbeat;
+                    await WriteAsync(response, ": still here\n\n"u8.ToArray(), time, cancellationToken);
+                    nextHeartbeat = heartbeat.WaitForNextTickAsync(cancellationToken).AsTask();
                 }
             }
         }
-        catch (OperationCanceledException) when (leaving.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             // The client has disconnected, or the service is shutting down and the client will reconnect to another instance.
         }
@@ -82,17 +82,17 @@ internal static class ServerSentEvents
         {
             // The pending read must complete before the enumerator is disposed.
             await stop.CancelAsync();
-            await ((Task)more).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await next.DisposeAsync();
+            await ((Task)moveNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await enumerator.DisposeAsync();
         }
     }
 
-    private static async Task WriteAsync(HttpResponse response, byte[] message, TimeProvider time, CancellationToken leaving)
+    private static async Task WriteAsync(HttpResponse response, byte[] message, TimeProvider time, CancellationToken cancellationToken)
     {
         for (var offset = 0; offset < message.Length; offset += ChunkSize)
         {
             var chunk = message.AsMemory(offset, Math.Min(ChunkSize, message.Length - offset));
-            var write = response.Body.WriteAsync(chunk, leaving).AsTask();
+            var write = response.Body.WriteAsync(chunk, cancellationToken).AsTask();
             await write.WaitAsync(WriteTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!write.IsCompleted)
                 Disconnect(response.HttpContext);

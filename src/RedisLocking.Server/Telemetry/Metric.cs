@@ -6,10 +6,10 @@ namespace RedisLocking.Server.Telemetry;
 internal sealed class Metric
 {
     /// <summary>The maximum number of distinct tag sets. Measurements with additional tag sets are aggregated in one overflow series.</summary>
-    public const int MostSeries = 1_000;
+    public const int MaxSeries = 1_000;
 
     // OpenTelemetry's default bucket boundaries for histograms without advice.
-    private static readonly double[] UsualBounds = [0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000];
+    private static readonly double[] DefaultBounds = [0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000];
 
     private static readonly KeyValuePair<string, object?>[] Overflow = [new("otel_metric_overflow", "true")];
 
@@ -22,8 +22,8 @@ internal sealed class Metric
     public Metric(Instrument instrument, MetricType type, IReadOnlyList<double>? advisedBounds)
     {
         _type = type;
-        Bounds = type is MetricType.Histogram ? advisedBounds ?? UsualBounds : null;
-        Name = PrometheusName.Of(instrument, type is MetricType.Counter or MetricType.ObservedCounter);
+        Bounds = type is MetricType.Histogram ? advisedBounds ?? DefaultBounds : null;
+        Name = PrometheusName.From(instrument, type is MetricType.Counter or MetricType.ObservedCounter);
         Description = instrument.Description ?? "";
     }
 
@@ -44,7 +44,7 @@ internal sealed class Metric
     {
         lock (_gate)
         {
-            var series = Find(tags);
+            var series = GetOrAdd(tags);
             series.IsMeasured = true;
             switch (_type)
             {
@@ -64,17 +64,17 @@ internal sealed class Metric
     /// <summary>
     /// Removes the series that had no measurement since the last call, so that the last value of a previous primary doesn't keep an alert firing.
     /// </summary>
-    public void KeepOnlyMeasured()
+    public void RemoveStaleSeries()
     {
         lock (_gate)
         {
             var removedCount = _series.RemoveAll(series => !series.IsMeasured && series != _overflow);
             if (removedCount > 0)
             {
-                foreach (var (code, same) in _byHash)
+                foreach (var (code, bucket) in _byHash)
                 {
-                    same.RemoveAll(series => !series.IsMeasured);
-                    if (same.Count == 0)
+                    bucket.RemoveAll(series => !series.IsMeasured);
+                    if (bucket.Count == 0)
                         _byHash.Remove(code);
                 }
             }
@@ -84,13 +84,13 @@ internal sealed class Metric
     }
 
     /// <summary>Calls an action for each series. The series don't change during the call.</summary>
-    public void Read(Action<MetricSeries> show)
+    public void Read(Action<MetricSeries> action)
     {
         lock (_gate)
-            _series.ForEach(show);
+            _series.ForEach(action);
     }
 
-    private MetricSeries Find(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    private MetricSeries GetOrAdd(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         var hash = new HashCode();
         foreach (var (name, value) in tags)
@@ -100,19 +100,19 @@ internal sealed class Metric
         }
 
         var code = hash.ToHashCode();
-        if (!_byHash.TryGetValue(code, out var same))
-            same = [];
-        foreach (var one in same)
+        if (!_byHash.TryGetValue(code, out var bucket))
+            bucket = [];
+        foreach (var candidate in bucket)
         {
-            if (one.Has(tags))
-                return one;
+            if (candidate.HasTags(tags))
+                return candidate;
         }
 
-        if (_series.Count >= MostSeries)
+        if (_series.Count >= MaxSeries)
             return _overflow ??= Add(Overflow);
-        _byHash[code] = same;
+        _byHash[code] = bucket;
         var added = Add(tags.ToArray());
-        same.Add(added);
+        bucket.Add(added);
         return added;
     }
 

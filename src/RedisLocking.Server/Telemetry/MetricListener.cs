@@ -13,12 +13,12 @@ internal sealed class MetricListener : IDisposable
 
     public MetricListener(IEnumerable<string> meters, IMeterFactory? factory = null)
     {
-        var wanted = meters.ToHashSet(StringComparer.Ordinal);
+        var meterNames = meters.ToHashSet(StringComparer.Ordinal);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             var isOwnMeter = instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime;
-            if (wanted.Contains(instrument.Meter.Name) && isOwnMeter && TypeOf(instrument) is { } type)
-                listener.EnableMeasurementEvents(instrument, _metrics.GetOrAdd(instrument, new Metric(instrument, type, BoundsOf(instrument))));
+            if (meterNames.Contains(instrument.Meter.Name) && isOwnMeter && GetMetricType(instrument) is { } type)
+                listener.EnableMeasurementEvents(instrument, _metrics.GetOrAdd(instrument, new Metric(instrument, type, GetBounds(instrument))));
         };
         Listen<byte>();
         Listen<short>();
@@ -37,7 +37,7 @@ internal sealed class MetricListener : IDisposable
         {
             _listener.RecordObservableInstruments();
             foreach (var (_, metric) in _metrics.Where(pair => pair.Key.IsObservable))
-                metric.KeepOnlyMeasured();
+                metric.RemoveStaleSeries();
         }
 
         return [.. _metrics.Values.OrderBy(metric => metric.Name, StringComparer.Ordinal)];
@@ -49,7 +49,7 @@ internal sealed class MetricListener : IDisposable
         where T : struct, INumber<T> =>
         _listener.SetMeasurementEventCallback<T>(static (_, measurement, tags, state) => ((Metric)state!).Measure(double.CreateChecked(measurement), tags));
 
-    private static MetricType? TypeOf(Instrument instrument)
+    private static MetricType? GetMetricType(Instrument instrument)
     {
         var kind = instrument.GetType();
         if (!kind.IsGenericType)
@@ -65,14 +65,14 @@ internal sealed class MetricListener : IDisposable
         };
     }
 
-    private static IReadOnlyList<double>? BoundsOf(Instrument instrument) => instrument switch
+    private static IReadOnlyList<double>? GetBounds(Instrument instrument) => instrument switch
     {
         Histogram<double> histogram => histogram.Advice?.HistogramBucketBoundaries,
-        Histogram<long> histogram => Doubles(histogram.Advice?.HistogramBucketBoundaries),
-        Histogram<int> histogram => Doubles(histogram.Advice?.HistogramBucketBoundaries),
+        Histogram<long> histogram => ToDoubles(histogram.Advice?.HistogramBucketBoundaries),
+        Histogram<int> histogram => ToDoubles(histogram.Advice?.HistogramBucketBoundaries),
         _ => null,
     };
 
-    private static double[]? Doubles<T>(IReadOnlyList<T>? bounds)
+    private static double[]? ToDoubles<T>(IReadOnlyList<T>? bounds)
         where T : struct, INumber<T> => bounds?.Select(double.CreateChecked).ToArray();
 }

@@ -31,7 +31,7 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, IReadOn
         Value += value;
     }
 
-    public bool Has(ReadOnlySpan<KeyValuePair<string, object?>> others)
+    public bool HasTags(ReadOnlySpan<KeyValuePair<string, object?>> others)
     {
         if (others.Length != tags.Length)
             return false;

@@ -22,7 +22,7 @@ internal static class MetricsPort
 
     /// <summary>Returns the configured port, or null if there is none.</summary>
     /// <exception cref="OptionsValidationException">The value is not a port.</exception>
-    public static int? Of(IConfiguration configuration)
+    public static int? FindPort(IConfiguration configuration)
     {
         var name = $"{Section}:{Port}";
         if (configuration[name]?.Trim() is not { Length: > 0 } text)
@@ -36,7 +36,7 @@ internal static class MetricsPort
     /// <exception cref="OptionsValidationException"><c>Metrics:Address</c> is not an address.</exception>
     public static void ListenOn(this WebApplicationBuilder builder, int port)
     {
-        var address = $"http://{HostOf(builder.Configuration) ?? "*"}:{port}";
+        var address = $"http://{FindHost(builder.Configuration) ?? "*"}:{port}";
         if (builder.Configuration.GetSection(ListenAddresses.Endpoints).Exists())
             builder.Configuration[$"{ListenAddresses.Endpoints}:Metrics:Url"] = address;
         else
@@ -46,7 +46,7 @@ internal static class MetricsPort
     /// <summary>Handles all requests on the metrics port. Call it first, because metrics need no other middleware.</summary>
     public static void UseMetrics(this WebApplication app, int port)
     {
-        app.MapWhen(context => context.Connection.LocalPort == port, metrics => metrics.Run(AnswerAsync));
+        app.MapWhen(context => context.Connection.LocalPort == port, metrics => metrics.Run(HandleScrapeAsync));
         if (IsWiderThanService(app.Configuration, port))
             app.Logger.MetricsOnAllAddresses(port);
 
@@ -56,36 +56,36 @@ internal static class MetricsPort
 
     /// <summary>Returns whether the metrics port listens on all addresses by default, although the service listens only on specific ones.</summary>
     public static bool IsWiderThanService(IConfiguration configuration, int port) =>
-        HostOf(configuration) is null
-        && ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsLimited);
+        FindHost(configuration) is null
+        && ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsSpecificAddress);
 
     // For any host name other than localhost, Kestrel listens on all addresses.
-    private static bool IsLimited(BindingAddress address) =>
+    private static bool IsSpecificAddress(BindingAddress address) =>
         address.IsUnixPipe || address.IsNamedPipe || address.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
-        || (IPAddress.TryParse(address.Host, out var one) && !one.Equals(IPAddress.Any) && !one.Equals(IPAddress.IPv6Any));
+        || (IPAddress.TryParse(address.Host, out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any));
 
     /// <summary>
     /// Returns <c>Metrics:Address</c> as the host of a URL, or null if it isn't set. Host names other than localhost are rejected, because Kestrel would
     /// listen on all addresses.
     /// </summary>
-    private static string? HostOf(IConfiguration configuration)
+    private static string? FindHost(IConfiguration configuration)
     {
         var name = $"{Section}:{Address}";
         return configuration[name]?.Trim().ToLowerInvariant() switch
         {
             null or "" => null,
             ("*" or "localhost") and var host => host,
-            var text when IPAddress.TryParse(text, out var one) && one.AddressFamily == AddressFamily.InterNetworkV6 && !text.Contains("]:") => $"[{one}]",
-            var text when IPAddress.TryParse(text, out var one) && one.ToString() == text => text,
+            var text when IPAddress.TryParse(text, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6 && !text.Contains("]:") => $"[{ip}]",
+            var text when IPAddress.TryParse(text, out var ip) && ip.ToString() == text => text,
             var text => throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be an IP address, localhost or *; it is '{text}'."]),
         };
     }
 
-    private static Task AnswerAsync(HttpContext context)
+    private static Task HandleScrapeAsync(HttpContext context)
     {
         // Exclude scrapes from the HTTP request metrics.
-        if (context.Features.Get<IHttpMetricsTagsFeature>() is { } measured)
-            measured.MetricsDisabled = true;
+        if (context.Features.Get<IHttpMetricsTagsFeature>() is { } tagsFeature)
+            tagsFeature.MetricsDisabled = true;
         if (context.Request.Path != "/metrics" || !HttpMethods.IsGet(context.Request.Method))
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;

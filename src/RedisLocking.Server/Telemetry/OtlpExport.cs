@@ -28,11 +28,11 @@ internal static class OtlpExport
         if (traces.IsExported)
         {
             telemetry.WithTracing(provider => provider
-                .AddAspNetCoreInstrumentation(requests => requests.Filter = IsOfClient)
+                .AddAspNetCoreInstrumentation(requests => requests.Filter = IsClientRequest)
                 .AddSource(MeteredSources.Activities).AddProcessor(new SecretPaths()).AddOtlpExporter(traces.Configure));
         }
     }
 
     // Otherwise, health checks and scrapes would produce most of the spans of an idle service.
-    private static bool IsOfClient(HttpContext context) => context.Request.Path.Value is not ("/healthz" or "/readyz" or "/metrics");
+    private static bool IsClientRequest(HttpContext context) => context.Request.Path.Value is not ("/healthz" or "/readyz" or "/metrics");
 }

@@ -12,23 +12,23 @@ namespace RedisLocking.Server.Telemetry;
 /// <param name="configuration">The configuration, with the environment variables.</param>
 internal sealed class OtlpSignal(string signal, IConfiguration configuration)
 {
-    private const string AllSignals = "OTEL_EXPORTER_OTLP_";
+    private const string VariablePrefix = "OTEL_EXPORTER_OTLP_";
     private const string Endpoint = "ENDPOINT";
 
-    public bool IsExported => Find(Endpoint) is not null || !string.IsNullOrEmpty(configuration[AllSignals + Endpoint]);
+    public bool IsExported => Find(Endpoint) is not null || !string.IsNullOrEmpty(configuration[VariablePrefix + Endpoint]);
 
     /// <summary>Applies the variables of this signal.</summary>
     /// <exception cref="OptionsValidationException">A variable has an invalid value.</exception>
     public void Configure(OtlpExporterOptions options)
     {
         if (Find(Endpoint) is { } endpoint)
-            options.Endpoint = Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) ? uri : throw Wrong(Endpoint, "an absolute URL");
+            options.Endpoint = Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) ? uri : throw CreateInvalidValueException(Endpoint, "an absolute URL");
         if (Find("HEADERS") is { } headers)
             options.Headers = headers;
         if (Find("TIMEOUT") is { } timeout)
         {
             var isValid = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds);
-            options.TimeoutMilliseconds = isValid ? milliseconds : throw Wrong("TIMEOUT", "a number of milliseconds");
+            options.TimeoutMilliseconds = isValid ? milliseconds : throw CreateInvalidValueException("TIMEOUT", "a number of milliseconds");
         }
 
         if (Find("PROTOCOL") is { } protocol)
@@ -37,7 +37,7 @@ internal sealed class OtlpSignal(string signal, IConfiguration configuration)
             {
                 "grpc" => OtlpExportProtocol.Grpc,
                 "http/protobuf" => OtlpExportProtocol.HttpProtobuf,
-                _ => throw Wrong("PROTOCOL", "grpc or http/protobuf"),
+                _ => throw CreateInvalidValueException("PROTOCOL", "grpc or http/protobuf"),
             };
         }
 
@@ -47,15 +47,15 @@ internal sealed class OtlpSignal(string signal, IConfiguration configuration)
             {
                 "none" => OtlpExportCompression.None,
                 "gzip" => OtlpExportCompression.GZip,
-                _ => throw Wrong("COMPRESSION", "none or gzip"),
+                _ => throw CreateInvalidValueException("COMPRESSION", "none or gzip"),
             };
         }
     }
 
-    private string VariableOf(string setting) => $"{AllSignals}{signal}_{setting}";
+    private string GetVariableName(string setting) => $"{VariablePrefix}{signal}_{setting}";
 
-    private string? Find(string setting) => configuration[VariableOf(setting)] is { Length: > 0 } value ? value : null;
+    private string? Find(string setting) => configuration[GetVariableName(setting)] is { Length: > 0 } value ? value : null;
 
-    private OptionsValidationException Wrong(string setting, string expected) =>
-        new(signal, typeof(OtlpExporterOptions), [$"{VariableOf(setting)} must be {expected}; it is '{Find(setting)}'."]);
+    private OptionsValidationException CreateInvalidValueException(string setting, string expected) =>
+        new(signal, typeof(OtlpExporterOptions), [$"{GetVariableName(setting)} must be {expected}; it is '{Find(setting)}'."]);
 }

@@ -10,31 +10,31 @@ internal static class PrometheusName
     /// Returns the name of a metric. For example, <c>redislocking.wait.duration</c> with the unit <c>s</c> becomes
     /// <c>redislocking_wait_duration_seconds</c>. The name of a counter ends with <c>_total</c>.
     /// </summary>
-    public static string Of(Instrument instrument, bool isCounter)
+    public static string From(Instrument instrument, bool isCounter)
     {
-        var name = Legal(instrument.Name);
-        if (UnitOf(instrument.Unit) is { } unit && !name.EndsWith("_" + unit, StringComparison.Ordinal))
+        var name = Sanitize(instrument.Name);
+        if (GetUnitSuffix(instrument.Unit) is { } unit && !name.EndsWith("_" + unit, StringComparison.Ordinal))
             name += "_" + unit;
         return isCounter && !name.EndsWith("_total", StringComparison.Ordinal) ? name + "_total" : name;
     }
 
     /// <summary>Replaces a leading digit and each run of characters other than ASCII letters and digits with an underscore.</summary>
-    public static string Legal(string name)
+    public static string Sanitize(string name)
     {
-        var legal = new StringBuilder(name.Length);
+        var sanitized = new StringBuilder(name.Length);
         foreach (var character in name)
         {
-            if (char.IsAsciiLetter(character) || (char.IsAsciiDigit(character) && legal.Length > 0))
-                legal.Append(character);
-            else if (legal.Length == 0 || legal[^1] != '_')
-                legal.Append('_');
+            if (char.IsAsciiLetter(character) || (char.IsAsciiDigit(character) && sanitized.Length > 0))
+                sanitized.Append(character);
+            else if (sanitized.Length == 0 || sanitized[^1] != '_')
+                sanitized.Append('_');
         }
 
-        return legal.ToString();
+        return sanitized.ToString();
     }
 
     // An annotation in braces, such as {request}, describes what is counted and isn't a unit.
-    private static string? UnitOf(string? unit) => unit switch
+    private static string? GetUnitSuffix(string? unit) => unit switch
     {
         "s" => "seconds",
         "ms" => "milliseconds",

@@ -13,11 +13,11 @@ internal static class PrometheusText
         var text = new StringBuilder();
 
         // Instruments with the same name are merged into one metric. Those whose type differs from the first one are skipped.
-        foreach (var same in metrics.GroupBy(metric => metric.Name, StringComparer.Ordinal))
+        foreach (var group in metrics.GroupBy(metric => metric.Name, StringComparer.Ordinal))
         {
-            var first = same.First();
+            var first = group.First();
             var lines = new StringBuilder();
-            foreach (var metric in same.Where(metric => metric.PrometheusType == first.PrometheusType))
+            foreach (var metric in group.Where(metric => metric.PrometheusType == first.PrometheusType))
                 metric.Read(series => Append(lines, metric, series));
             if (lines.Length == 0)
                 continue;
@@ -30,10 +30,10 @@ internal static class PrometheusText
 
     private static void Append(StringBuilder text, Metric metric, MetricSeries series)
     {
-        var labels = Labels(series);
+        var labels = GetLabels(series);
         if (series.Counts is not { } counts)
         {
-            Line(text, metric.Name, labels, series.Value);
+            AppendLine(text, metric.Name, labels, series.Value);
             return;
         }
 
@@ -41,31 +41,31 @@ internal static class PrometheusText
         for (var bucket = 0; bucket < counts.Count; bucket++)
         {
             sum += counts[bucket];
-            var bound = bucket < metric.Bounds!.Count ? Number(metric.Bounds[bucket]) : "+Inf";
-            Line(text, metric.Name + "_bucket", [.. labels, $"le=\"{bound}\""], sum);
+            var bound = bucket < metric.Bounds!.Count ? FormatNumber(metric.Bounds[bucket]) : "+Inf";
+            AppendLine(text, metric.Name + "_bucket", [.. labels, $"le=\"{bound}\""], sum);
         }
 
-        Line(text, metric.Name + "_sum", labels, series.Value);
-        Line(text, metric.Name + "_count", labels, sum);
+        AppendLine(text, metric.Name + "_sum", labels, series.Value);
+        AppendLine(text, metric.Name + "_count", labels, sum);
     }
 
-    private static List<string> Labels(MetricSeries series) => [.. series.Tags.Select(FormatLabel)];
+    private static List<string> GetLabels(MetricSeries series) => [.. series.Tags.Select(FormatLabel)];
 
     private static string FormatLabel(KeyValuePair<string, object?> tag)
     {
         var value = Convert.ToString(tag.Value, CultureInfo.InvariantCulture) ?? "";
-        return $"{PrometheusName.Legal(tag.Key)}=\"{Escape(value, quotes: true)}\"";
+        return $"{PrometheusName.Sanitize(tag.Key)}=\"{Escape(value, quotes: true)}\"";
     }
 
-    private static void Line(StringBuilder text, string name, List<string> labels, double value)
+    private static void AppendLine(StringBuilder text, string name, List<string> labels, double value)
     {
         text.Append(name);
         if (labels.Count > 0)
             text.Append('{').AppendJoin(',', labels).Append('}');
-        text.Append(' ').Append(Number(value)).Append('\n');
+        text.Append(' ').Append(FormatNumber(value)).Append('\n');
     }
 
-    private static string Number(double value) => value switch
+    private static string FormatNumber(double value) => value switch
     {
         double.PositiveInfinity => "+Inf",
         double.NegativeInfinity => "-Inf",

@@ -13,7 +13,7 @@ internal sealed class SecretPaths : BaseProcessor<Activity>
     {
         foreach (var tag in PathTags)
         {
-            if (SecretPath.Find(data.GetTagItem(tag) as string) is { } path)
+            if (SecretPath.TryRedact(data.GetTagItem(tag) as string) is { } path)
                 data.SetTag(tag, path);
         }
     }

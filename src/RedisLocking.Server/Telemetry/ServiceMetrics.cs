@@ -18,14 +18,14 @@ internal sealed class ServiceMetrics
         var meter = factory.Create(MeterName);
         meter.CreateObservableGauge("redislocking.service.waiting", () => waiting.Count, "{request}", "Requests that currently wait for locks.");
         meter.CreateObservableCounter(
-            "redislocking.service.waiting.refused", () => waiting.Refused, "{request}", "Requests that were rejected because too many were waiting.");
+            "redislocking.service.waiting.refused", () => waiting.Rejected, "{request}", "Requests that were rejected because too many were waiting.");
         meter.CreateObservableCounter(
             "redislocking.service.unavailable",
             () => Volatile.Read(ref _unavailable),
             "{request}",
             "Requests that failed with 503 because Redis did not respond or rejected a command.");
         meter.CreateObservableGauge(
-            "redislocking.service.keys_file.wrong", () => keys.Mistake is null
+            "redislocking.service.keys_file.wrong", () => keys.Error is null
                 ? 0
                 : 1, "{file}", "1 while the API key file is invalid and the previous keys remain in use.");
         meter.CreateObservableGauge(

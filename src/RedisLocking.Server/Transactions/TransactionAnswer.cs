@@ -10,8 +10,8 @@ namespace RedisLocking.Server.Transactions;
 /// <param name="Results">The results of the executed operations, in order.</param>
 internal sealed record TransactionAnswer(bool Succeeded, long Revision, IReadOnlyList<OperationAnswer> Results)
 {
-    public static TransactionAnswer Of(TransactionReply reply, TransactionRequest request) => new(
-        reply.Succeeded, reply.Revision, [.. (reply.Succeeded ? request.Then : request.Else).Zip(reply.Replies, OperationAnswer.Of)]);
+    public static TransactionAnswer From(TransactionReply reply, TransactionRequest request) => new(
+        reply.Succeeded, reply.Revision, [.. (reply.Succeeded ? request.Then : request.Else).Zip(reply.Replies, OperationAnswer.From)]);
 }
 
 /// <summary>The result of an operation.</summary>
@@ -24,14 +24,14 @@ internal sealed record TransactionAnswer(bool Succeeded, long Revision, IReadOnl
 [JsonDerivedType(typeof(NextAnswer), "next")]
 internal abstract record OperationAnswer
 {
-    public static OperationAnswer Of(Operation operation, OperationReply reply) => operation.Kind switch
+    public static OperationAnswer From(Operation operation, OperationReply reply) => operation.Kind switch
     {
-        OperationKind.Get => new GetAnswer(operation.Key, reply.Entry is { } entry ? EntryAnswer.Of(entry) : null),
+        OperationKind.Get => new GetAnswer(operation.Key, reply.Entry is { } entry ? EntryAnswer.From(entry) : null),
         OperationKind.Put => new PutAnswer(operation.Key, reply.Entry!.Version, reply.Entry.CreateRevision, reply.Entry.ModifyRevision),
         OperationKind.Delete => new DeleteAnswer(operation.Key, reply.DeletedVersion),
         OperationKind.GetGroup => new GroupAnswer(operation.Key, reply.GroupVersion),
-        OperationKind.Next => NextAnswer.Of(operation.Key, new SequenceRange(reply.NextNumber, operation.Count, reply.Range!)),
-        _ => new NestedAnswer(TransactionAnswer.Of(reply.Transaction!, operation.Transaction!)),
+        OperationKind.Next => NextAnswer.From(operation.Key, new SequenceRange(reply.NextNumber, operation.Count, reply.Range!)),
+        _ => new NestedAnswer(TransactionAnswer.From(reply.Transaction!, operation.Transaction!)),
     };
 }
 
@@ -47,7 +47,7 @@ internal sealed record GetAnswer(string Key, EntryAnswer? Entry) : OperationAnsw
 /// <param name="ModifyRevision">The revision of the transaction that changed it last.</param>
 internal sealed record EntryAnswer(StoredJson Value, long Version, long CreateRevision, long ModifyRevision)
 {
-    public static EntryAnswer Of(StoredEntry entry) => new(new StoredJson(entry.Value), entry.Version, entry.CreateRevision, entry.ModifyRevision);
+    public static EntryAnswer From(StoredEntry entry) => new(new StoredJson(entry.Value), entry.Version, entry.CreateRevision, entry.ModifyRevision);
 }
 
 /// <summary>The result of writing a value.</summary>
@@ -73,7 +73,7 @@ internal sealed record GroupAnswer(string Key, long Version) : OperationAnswer;
 /// <param name="Last">The last number. The numbers are consecutive. In a cycling sequence, the minimum follows the maximum.</param>
 internal sealed record NextAnswer(string Key, long First, long Last) : OperationAnswer
 {
-    public static NextAnswer Of(string name, SequenceRange numbers) => new(name, numbers.First, numbers.Last);
+    public static NextAnswer From(string name, SequenceRange numbers) => new(name, numbers.First, numbers.Last);
 }
 
 /// <summary>The result of a nested transaction.</summary>

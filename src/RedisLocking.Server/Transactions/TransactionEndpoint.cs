@@ -14,9 +14,9 @@ internal static class TransactionEndpoint
     /// <summary>The maximum size of a transaction, including its values.</summary>
     private const int MaxBodySize = 4 * 1024 * 1024;
 
-    private const string Allowed = "a JSON object, optionally with the arrays compare, then and else";
+    private const string ExpectedBody = "a JSON object, optionally with the arrays compare, then and else";
 
-    private static readonly ProblemText NotComparable = new(
+    private static readonly ProblemDescription NotComparable = new(
         StatusCodes.Status422UnprocessableEntity, "`not-comparable`: the operand and the value have different types. Nothing was changed.");
 
     public static void MapTransactions(this IEndpointRouteBuilder api) =>
@@ -26,23 +26,23 @@ internal static class TransactionEndpoint
             .WithDescription("If all comparisons are true, `then` is executed, otherwise `else`.")
             .WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText, NotComparable)
             .Accepts<TransactionBody>("application/json").Produces<TransactionAnswer>()
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
                 StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity, StatusCodes.Status507InsufficientStorage);
 
     private static async Task<IResult> ExecuteAsync(HttpContext context, IVersionedStore store, BodyMemory memory)
     {
-        var body = await JsonRequestBody.RequireAsync(context, TransactionsJson.Default.TransactionBody, Allowed);
-        var transaction = new TransactionReading(context).Read(body);
-        if (!context.User.MayExecute(transaction))
-            return ServiceProblems.OtherPrefix();
-        var gets = GetsOf(transaction);
+        var body = await JsonRequestBody.ReadRequiredAsync(context, TransactionsJson.Default.TransactionBody, ExpectedBody);
+        var transaction = new TransactionReader(context).Read(body);
+        if (!context.User.CanExecute(transaction))
+            return ServiceProblems.NameNotAllowed();
+        var gets = CountGets(transaction);
         if (gets > 0)
-            await memory.EnterAnswerAsync(context, Math.Min((long)gets * StoreLimits.MaxValueBytes, MeteredRoutes.MaxReadBytes));
+            await memory.ReserveResponseAsync(context, Math.Min((long)gets * StoreLimits.MaxValueBytes, MeteredRoutes.MaxReadBytes));
         try
         {
             var reply = await CommitAsync(store, transaction, context.RequestAborted);
-            return TypedResults.Json(TransactionAnswer.Of(reply, transaction), TransactionsJson.Default.TransactionAnswer);
+            return TypedResults.Json(TransactionAnswer.From(reply, transaction), TransactionsJson.Default.TransactionAnswer);
         }
         catch (SequenceExhaustedException exhausted)
         {
@@ -51,12 +51,12 @@ internal static class TransactionEndpoint
     }
 
     /// <summary>Returns the maximum number of values that the response can contain.</summary>
-    private static int GetsOf(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(GetsOf), transaction.Else.Sum(GetsOf));
+    private static int CountGets(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(CountGets), transaction.Else.Sum(CountGets));
 
-    private static int GetsOf(Operation operation)
+    private static int CountGets(Operation operation)
     {
         if (operation.Transaction is { } nested)
-            return GetsOf(nested);
+            return CountGets(nested);
         return operation.Kind == OperationKind.Get ? 1 : 0;
     }
 

@@ -9,23 +9,23 @@ namespace RedisLocking.Server.Values;
 /// </summary>
 internal static class Precondition
 {
-    private const string Missing = "Read the value, and send its ETag in the If-Match header";
+    private const string MissingHeaderAdvice = "Read the value, and send its ETag in the If-Match header";
 
     /// <summary>Reads the condition for an existing value: <c>If-Match</c> with its ETag, or with an asterisk for any version.</summary>
     /// <exception cref="ProblemException">The header is missing.</exception>
-    public static async ValueTask<Comparison> OfPresentAsync(HttpContext context, string key) =>
-        await IfMatchAsync(context, key) ?? throw Required($"{Missing}.");
+    public static async ValueTask<Comparison> ReadForDeleteAsync(HttpContext context, string key) =>
+        await ReadIfMatchAsync(context, key) ?? throw CreateRequiredException($"{MissingHeaderAdvice}.");
 
     /// <summary>
     /// Reads the condition for a new or existing value: <c>If-Match</c>, or <c>If-None-Match</c> with an asterisk if the value must not exist.
     /// </summary>
     /// <exception cref="ProblemException">Both headers are missing, both are present, or one is invalid.</exception>
-    public static async ValueTask<Comparison> OfAnyAsync(HttpContext context, string key)
+    public static async ValueTask<Comparison> ReadForPutAsync(HttpContext context, string key)
     {
-        var ifMatch = await IfMatchAsync(context, key);
+        var ifMatch = await ReadIfMatchAsync(context, key);
         var ifNoneMatch = context.Request.Headers.IfNoneMatch;
         if (ifNoneMatch.Count == 0)
-            return ifMatch ?? throw Required($"{Missing}, or an asterisk in If-None-Match if there is no value yet.");
+            return ifMatch ?? throw CreateRequiredException($"{MissingHeaderAdvice}, or an asterisk in If-None-Match if there is no value yet.");
         if (ifMatch is not null)
             throw ProblemException.BadRequest("Send either If-Match or If-None-Match, but not both.");
         return ifNoneMatch == "*"
@@ -34,7 +34,7 @@ internal static class Precondition
                 "In a request that changes a value, If-None-Match must be an asterisk, which means that the value must not exist yet.");
     }
 
-    private static async ValueTask<Comparison?> IfMatchAsync(HttpContext context, string key)
+    private static async ValueTask<Comparison?> ReadIfMatchAsync(HttpContext context, string key)
     {
         var ifMatch = (await IfMatch.BindAsync(context))!;
         if (!ifMatch.IsGiven)
@@ -42,6 +42,6 @@ internal static class Precondition
         return ifMatch.Expected.ExactVersion is { } version ? Compare.Version(key).Equal(version) : Compare.Exists(key);
     }
 
-    private static ProblemException Required(string message) =>
+    private static ProblemException CreateRequiredException(string message) =>
         new(StatusCodes.Status428PreconditionRequired, ProblemCodes.PreconditionRequired, message);
 }

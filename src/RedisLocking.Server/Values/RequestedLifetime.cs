@@ -27,31 +27,31 @@ internal static class RequestedLifetime
     /// <param name="context">The request.</param>
     /// <param name="ttl">The TTL.</param>
     /// <param name="lease">The lease handle.</param>
-    /// <param name="where">The location of both in the request, for error messages.</param>
+    /// <param name="location">The location of both in the request, for error messages.</param>
     /// <exception cref="ProblemException">Both are specified, one is invalid, or the API key doesn't allow the lock.</exception>
-    public static Lifetime? Read(HttpContext context, string? ttl, string? lease, string where)
+    public static Lifetime? Read(HttpContext context, string? ttl, string? lease, string location)
     {
         if (ttl is null && lease is null)
             return null;
         if (ttl is not null && lease is not null)
-            throw ProblemException.BadRequest($"{where}A value can have a ttl or a lease, but not both.");
+            throw ProblemException.BadRequest($"{location}A value can have a ttl or a lease, but not both.");
         try
         {
             if (ttl is not null)
             {
                 if (!TypedDuration.TryParse(ttl, out var duration))
-                    throw ProblemException.BadRequest($"{where}ttl must be {TypedDuration.Form}.");
+                    throw ProblemException.BadRequest($"{location}ttl must be {TypedDuration.Form}.");
                 return Lifetime.Of(duration);
             }
 
-            var place = where.Length == 0 ? $"The header {LeaseHeader}" : $"{where}lease";
-            var found = LeaseEndpoints.Find(
-                context.RequestServices.GetRequiredService<ILockProvider>(), lease!, $"{place} must be the handle of a lease.");
-            return context.User.MayUse(found.Name.Value) ? Lifetime.Of(found) : throw ProblemException.OtherPrefix();
+            var source = location.Length == 0 ? $"The header {LeaseHeader}" : $"{location}lease";
+            var detachedLease = LeaseEndpoints.Find(
+                context.RequestServices.GetRequiredService<ILockProvider>(), lease!, $"{source} must be the handle of a lease.");
+            return context.User.CanAccess(detachedLease.Name.Value) ? Lifetime.Of(detachedLease) : throw ProblemException.NameNotAllowed();
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException exception)
         {
-            throw ProblemException.BadRequest(mistake, where);
+            throw ProblemException.BadRequest(exception, location);
         }
     }
 
@@ -63,14 +63,14 @@ internal static class RequestedLifetime
         {
             return await execute();
         }
-        catch (LockLostException ended)
+        catch (LockLostException exception)
         {
-            throw new ProblemException(StatusCodes.Status410Gone, ProblemCodes.LeaseGone, ended.Message);
+            throw new ProblemException(StatusCodes.Status410Gone, ProblemCodes.LeaseGone, exception.Message);
         }
-        catch (ArgumentException apart)
+        catch (ArgumentException exception)
         {
             // The keys are in different hash slots of a Redis Cluster, which can't be detected earlier.
-            throw ProblemException.BadRequest(apart);
+            throw ProblemException.BadRequest(exception);
         }
     }
 }

@@ -11,22 +11,22 @@ namespace RedisLocking.Server.Values;
 /// </summary>
 internal static class ValueAccess
 {
-    public static bool MayUseValue(this ClaimsPrincipal caller, string key) => caller.MayUse(EntryNames.GroupOf(key) ?? key);
+    public static bool CanAccessValue(this ClaimsPrincipal caller, string key) => caller.CanAccess(EntryNames.FindGroup(key) ?? key);
 
     /// <summary>Returns whether the caller can access all values, groups and sequences of the transaction.</summary>
-    public static bool MayExecute(this ClaimsPrincipal caller, TransactionRequest transaction) =>
-        transaction.Comparisons.All(caller.MayCompare)
-        && transaction.Then.Concat(transaction.Else).All(caller.MayExecute);
+    public static bool CanExecute(this ClaimsPrincipal caller, TransactionRequest transaction) =>
+        transaction.Comparisons.All(caller.CanCompare)
+        && transaction.Then.Concat(transaction.Else).All(caller.CanExecute);
 
-    private static bool MayCompare(this ClaimsPrincipal caller, Comparison comparison) =>
+    private static bool CanCompare(this ClaimsPrincipal caller, Comparison comparison) =>
         comparison.Target is ComparisonTarget.GroupVersion or ComparisonTarget.NextNumber
-            ? caller.MayUse(comparison.Key)
-            : caller.MayUseValue(comparison.Key);
+            ? caller.CanAccess(comparison.Key)
+            : caller.CanAccessValue(comparison.Key);
 
-    private static bool MayExecute(this ClaimsPrincipal caller, Operation operation) => operation.Kind switch
+    private static bool CanExecute(this ClaimsPrincipal caller, Operation operation) => operation.Kind switch
     {
-        OperationKind.GetGroup or OperationKind.Next => caller.MayUse(operation.Key),
-        OperationKind.Transaction => caller.MayExecute(operation.Transaction!),
-        _ => caller.MayUseValue(operation.Key),
+        OperationKind.GetGroup or OperationKind.Next => caller.CanAccess(operation.Key),
+        OperationKind.Transaction => caller.CanExecute(operation.Transaction!),
+        _ => caller.CanAccessValue(operation.Key),
     };
 }

@@ -25,43 +25,43 @@ internal static class ValueEndpoints
         routes.MapGet("/kv/{**key}", FindAsync).WithName("getValue").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("revision"))
             .WithSummary("Reads the current value, or the value at a revision.")
             .WithDescription("The `ETag` header contains the version. Send it in `If-Match` to change the value.")
-            .WithMetadata(ETagWith(StatusCodes.Status200OK, StatusCodes.Status304NotModified))
+            .WithMetadata(CreateETagMetadata(StatusCodes.Status200OK, StatusCodes.Status304NotModified))
             .Produces<JsonElement>().Produces(StatusCodes.Status304NotModified)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
         routes.MapPut("/kv/{**key}", PutAsync).WithName("putValue").RequireAuthorization(Scopes.Store)
             .WithMetadata(new RequestSizeLimitAttribute(StoreLimits.MaxValueBytes), new QueryNames("ttl"))
             .WithSummary("Writes a value, if it has not changed since it was read.")
             .WithDescription("Requires the `If-Match` or `If-None-Match` header.")
             .WithMetadata(
                 IfMatchHeader, IfNoneMatchHeader, LeaseHeader,
-                ETagWith(StatusCodes.Status201Created, StatusCodes.Status204NoContent, StatusCodes.Status412PreconditionFailed))
+                CreateETagMetadata(StatusCodes.Status201Created, StatusCodes.Status204NoContent, StatusCodes.Status412PreconditionFailed))
             .Accepts<JsonElement>("application/json")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
-            .Problems(
+            .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status412PreconditionFailed, StatusCodes.Status413PayloadTooLarge,
                 StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status428PreconditionRequired, StatusCodes.Status507InsufficientStorage);
         routes.MapDelete("/kv/{**key}", DeleteAsync).WithName("deleteValue").RequireAuthorization(Scopes.Store)
             .WithSummary("Deletes a value, if it has not changed since it was read.")
             .WithDescription("Requires the `If-Match` header.")
-            .WithMetadata(IfMatchHeader, ETagWith(StatusCodes.Status412PreconditionFailed))
+            .WithMetadata(IfMatchHeader, CreateETagMetadata(StatusCodes.Status412PreconditionFailed))
             .Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status412PreconditionFailed, StatusCodes.Status428PreconditionRequired);
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status412PreconditionFailed, StatusCodes.Status428PreconditionRequired);
     }
 
     private static async Task<IResult> FindAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory, long? revision = null)
     {
-        if (!context.User.MayUseValue(requested.Key))
-            return ServiceProblems.OtherPrefix();
+        if (!context.User.CanAccessValue(requested.Key))
+            return ServiceProblems.NameNotAllowed();
 
         // The size of the value is unknown until it's read, so reserve the maximum. For a small value, release the reservation before sending.
-        var taken = await memory.EnterAnswerAsync(context, StoreLimits.MaxValueBytes);
+        var reservation = await memory.ReserveResponseAsync(context, StoreLimits.MaxValueBytes);
         var found = revision is null
             ? await ReadAsync(store, requested.Key, context.RequestAborted)
             : await ReadAsOfAsync(store, requested.Key, revision.Value, context.RequestAborted);
-        if (found is not { Value.Length: > BodyMemory.Small })
-            taken.Dispose();
+        if (found is not { Value.Length: > BodyMemory.SmallBodySize })
+            reservation.Dispose();
         return found is { } entry
-            ? TypedResults.Bytes(entry.Value, "application/json", entityTag: TagOf(entry.Version))
+            ? TypedResults.Bytes(entry.Value, "application/json", entityTag: CreateETag(entry.Version))
             : ServiceProblems.NoValue();
     }
 
@@ -72,36 +72,36 @@ internal static class ValueEndpoints
     {
         if (revision is < 0 or > StoreLimits.MaxNumber)
             throw ProblemException.BadRequest("revision must be the revision of a change, or a time in microseconds since 1970.");
-        var entries = await HistoryProblems.ReadAsync(() => store.History.ReadAsync([key], revision, cancellationToken));
+        var entries = await HistoryProblems.RunAsync(() => store.History.ReadAsync([key], revision, cancellationToken));
         return entries[0];
     }
 
     private static async Task<IResult> PutAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory, string? ttl = null)
     {
         var key = requested.Key;
-        if (!context.User.MayUseValue(key))
-            return ServiceProblems.OtherPrefix();
-        var condition = await Precondition.OfAnyAsync(context, key);
+        if (!context.User.CanAccessValue(key))
+            return ServiceProblems.NameNotAllowed();
+        var condition = await Precondition.ReadForPutAsync(context, key);
         var lifetime = RequestedLifetime.Read(context, ttl);
-        var value = await JsonRequestBody.ReadTextAsync(context) ?? throw ProblemException.BadRequest("The body must be JSON, but it is empty.");
-        var (put, refusal) = await ChangeAsync(context, store, memory, condition, PutOf(key, StoredJson.Of(value), lifetime));
+        var value = await JsonRequestBody.ReadBytesAsync(context) ?? throw ProblemException.BadRequest("The body must be JSON, but it is empty.");
+        var (put, rejection) = await ChangeAsync(context, store, memory, condition, CreatePut(key, StoredJson.Validate(value), lifetime));
         if (put?.Entry is not { } entry)
-            return refusal!;
-        context.Response.GetTypedHeaders().ETag = TagOf(entry.Version);
+            return rejection!;
+        context.Response.GetTypedHeaders().ETag = CreateETag(entry.Version);
         return entry.Version == entry.CreateRevision ? TypedResults.Created() : TypedResults.NoContent();
     }
 
     private static async Task<IResult> DeleteAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory)
     {
-        if (!context.User.MayUseValue(requested.Key))
-            return ServiceProblems.OtherPrefix();
-        var condition = await Precondition.OfPresentAsync(context, requested.Key);
-        var (_, refusal) = await ChangeAsync(context, store, memory, condition, Operation.Delete(requested.Key));
-        return refusal ?? TypedResults.NoContent();
+        if (!context.User.CanAccessValue(requested.Key))
+            return ServiceProblems.NameNotAllowed();
+        var condition = await Precondition.ReadForDeleteAsync(context, requested.Key);
+        var (_, rejection) = await ChangeAsync(context, store, memory, condition, Operation.Delete(requested.Key));
+        return rejection ?? TypedResults.NoContent();
     }
 
     /// <summary>Changes a value. If the condition is false, returns a 412 response with the current version instead.</summary>
-    private static async Task<(OperationReply? Done, IResult? Refusal)> ChangeAsync(
+    private static async Task<(OperationReply? Reply, IResult? Rejection)> ChangeAsync(
         HttpContext context, IVersionedStore store, BodyMemory memory, Comparison condition, Operation change)
     {
         var transaction = new TransactionRequest([condition], [change], []);
@@ -111,27 +111,27 @@ internal static class ValueEndpoints
 
         // Read the version in a separate call, because it comes with the whole value. As part of the write, that reply would bypass the memory budget, and
         // Redis would store it in the record of the call.
-        using var taken = await memory.EnterAnswerAsync(context, StoreLimits.MaxValueBytes);
+        using var reservation = await memory.ReserveResponseAsync(context, StoreLimits.MaxValueBytes);
         var version = (await ReadAsync(store, change.Key, context.RequestAborted))?.Version ?? 0;
         if (version > 0)
-            context.Response.GetTypedHeaders().ETag = TagOf(version);
+            context.Response.GetTypedHeaders().ETag = CreateETag(version);
         return (null, ServiceProblems.Stale(version));
     }
 
-    private static Operation PutOf(string key, ReadOnlyMemory<byte> value, Lifetime? lifetime)
+    private static Operation CreatePut(string key, ReadOnlyMemory<byte> value, Lifetime? lifetime)
     {
         try
         {
             return Operation.Put(key, value, expectedVersion: null, lifetime);
         }
-        catch (ArgumentException tooLarge)
+        catch (ArgumentException exception)
         {
-            throw ProblemException.BadRequest(tooLarge);
+            throw ProblemException.BadRequest(exception);
         }
     }
 
-    private static ResponseHeader ETagWith(params int[] statuses) =>
+    private static ResponseHeader CreateETagMetadata(params int[] statuses) =>
         new(HeaderNames.ETag, "The version of the value, in quotes, for If-Match.", statuses);
 
-    private static EntityTagHeaderValue TagOf(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
+    private static EntityTagHeaderValue CreateETag(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
 }

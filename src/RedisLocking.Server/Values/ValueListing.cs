@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Values;
 internal static class ValueListing
 {
     // A page is closed after about 1 MB, and its last value can add another 1 MB.
-    private const int MostBytes = 2 * StoreLimits.MaxValueBytes;
+    private const int MaxPageBytes = 2 * StoreLimits.MaxValueBytes;
 
     public static void MapValueListing(this IEndpointRouteBuilder api) =>
         api.MapGet("/kv", ListAsync).WithName("listValues").WithTags("Values").RequireAuthorization(Scopes.StoreRead)
@@ -18,19 +18,19 @@ internal static class ValueListing
             .WithSummary("Lists the values with a prefix, or the members of a group.")
             .WithDescription(
                 "The values are ordered by the bytes of their keys. The first listing builds an index, which takes longer if the store has many keys.")
-            .Produces<ValuePageAnswer>().Problems(StatusCodes.Status400BadRequest, StatusCodes.Status507InsufficientStorage);
+            .Produces<ValuePageAnswer>().ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status507InsufficientStorage);
 
     private static async Task<IResult> ListAsync(
-        HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, BodyMemory memory, string? after = null, int size = 100)
+        HttpContext context, [AsParameters] KeyRangeQuery values, IVersionedStore store, BodyMemory memory, string? after = null, int size = 100)
     {
         if (size is < 1 or > StoreLimits.MaxOperations)
             throw ProblemException.BadRequest($"size must be from 1 to {StoreLimits.MaxOperations}; it is {size}.");
-        var range = values.For(context.User);
-        await memory.EnterAnswerAsync(context, MostBytes);
+        var range = values.ToKeyRange(context.User);
+        await memory.ReserveResponseAsync(context, MaxPageBytes);
         while (true)
         {
             var page = await ReadAsync(store, range, after, size, context.RequestAborted);
-            var visible = page.Entries.Where(entry => context.User.MayUseValue(entry.Key)).Select(ValueAnswer.Of).ToList();
+            var visible = page.Entries.Where(entry => context.User.CanAccessValue(entry.Key)).Select(ValueAnswer.From).ToList();
 
             // Skip a page without visible values, so that the cursor never reveals a key that the caller can't access.
             if (visible.Count == 0 && page.HasMore)
@@ -39,7 +39,7 @@ internal static class ValueListing
                 continue;
             }
 
-            var count = context.User.IsLimited() ? (long?)null : page.Count;
+            var count = context.User.IsRestricted() ? (long?)null : page.Count;
             var next = page.HasMore ? visible[^1].Key : null;
             return TypedResults.Ok(new ValuePageAnswer(visible, count, next, page.Revision));
         }
@@ -51,10 +51,10 @@ internal static class ValueListing
         {
             return await store.ReadRangeAsync(new RangeRequest(range, after, size), cancellationToken);
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException exception)
         {
             // The position belongs to another range, or the values are in multiple hash slots of a Redis Cluster.
-            throw ProblemException.BadRequest(mistake);
+            throw ProblemException.BadRequest(exception);
         }
     }
 }
@@ -74,5 +74,5 @@ internal sealed record ValuePageAnswer(IReadOnlyList<ValueAnswer> Values, long? 
 /// <param name="ModifyRevision">The revision of the transaction that changed it last.</param>
 internal sealed record ValueAnswer(string Key, StoredJson Value, long Version, long CreateRevision, long ModifyRevision)
 {
-    public static ValueAnswer Of(StoredEntry entry) => new(entry.Key, new StoredJson(entry.Value), entry.Version, entry.CreateRevision, entry.ModifyRevision);
+    public static ValueAnswer From(StoredEntry entry) => new(entry.Key, new StoredJson(entry.Value), entry.Version, entry.CreateRevision, entry.ModifyRevision);
 }

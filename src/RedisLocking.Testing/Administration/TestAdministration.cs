@@ -7,47 +7,47 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
 {
     private const string AllLocks = "*";
 
-    private ILockAdministration Inside => store.Inside.Administration;
+    private ILockAdministration Inner => store.Inner.Administration;
 
     public async ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        await ReachAsync(name, cancellationToken).ConfigureAwait(false);
-        return await Inside.FindAsync(name, cancellationToken).ConfigureAwait(false);
+        await SimulateCallAsync(name, cancellationToken).ConfigureAwait(false);
+        return await Inner.FindAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        await ReachAsync(prefix.Length == 0 ? AllLocks : prefix, cancellationToken).ConfigureAwait(false);
-        return await Inside.ListAsync(prefix, cursor, size, cancellationToken).ConfigureAwait(false);
+        await SimulateCallAsync(prefix.Length == 0 ? AllLocks : prefix, cancellationToken).ConfigureAwait(false);
+        return await Inner.ListAsync(prefix, cursor, size, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
     {
-        await ReachAsync(AllLocks, cancellationToken).ConfigureAwait(false);
-        return await Inside.ListWaitsAsync(cancellationToken).ConfigureAwait(false);
+        await SimulateCallAsync(AllLocks, cancellationToken).ConfigureAwait(false);
+        return await Inner.ListWaitsAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) =>
-        ForceAsync(name, () => Inside.ForceReleaseAsync(name, cancellationToken), cancellationToken);
+        ForceAsync(name, () => Inner.ForceReleaseAsync(name, cancellationToken), cancellationToken);
 
     public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
-        ForceAsync(name, () => Inside.ForceReleaseFromAsync(name, leaseId, cancellationToken), cancellationToken);
+        ForceAsync(name, () => Inner.ForceReleaseFromAsync(name, leaseId, cancellationToken), cancellationToken);
 
     private async ValueTask<ForcedRelease?> ForceAsync(LockName name, Func<ValueTask<ForcedRelease?>> force, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
-        await ReachAsync(name, cancellationToken).ConfigureAwait(false);
+        await SimulateCallAsync(name, cancellationToken).ConfigureAwait(false);
         var forced = await force().ConfigureAwait(false);
         if (forced is not null) // Holders with a greater token acquired the lock after the forced release.
             store.Lose(hold => hold.Name == name && hold.FencingToken < forced.FencingToken, "an administrator force-released the lock");
         return forced;
     }
 
-    private ValueTask ReachAsync(LockName name, CancellationToken cancellationToken)
+    private ValueTask SimulateCallAsync(LockName name, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return store.ReachOrRecordAsync([name], token: null, cancellationToken);
+        return store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken);
     }
 }

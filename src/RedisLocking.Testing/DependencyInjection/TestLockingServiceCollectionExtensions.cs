@@ -38,7 +38,7 @@ public static class TestLockingServiceCollectionExtensions
         return locks is not null
             ? services.AddSingleton(locks).AddSingleton<ILockProvider>(locks).AddSingleton(locks.Administration)
             : services
-                .AddSingleton(provider => TestLocks.For(provider))
+                .AddSingleton(provider => TestLocks.Create(provider))
                 .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<TestLocks>())
                 .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration);
     }
@@ -58,7 +58,7 @@ public static class TestLockingServiceCollectionExtensions
         return locks is not null
             ? services.AddKeyedSingleton(key, locks).AddKeyedSingleton<ILockProvider>(key, locks).AddKeyedSingleton(key, locks.Administration)
             : services
-                .AddKeyedSingleton(key, (provider, _) => TestLocks.For(provider))
+                .AddKeyedSingleton(key, (provider, _) => TestLocks.Create(provider))
                 .AddKeyedSingleton<ILockProvider>(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key))
                 .AddKeyedSingleton(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key).Administration);
     }

@@ -9,11 +9,11 @@ namespace RedisLocking.Testing.Elections;
 
 /// <summary>Wraps a candidate of the in-memory provider and applies the faults that the test configures.</summary>
 /// <param name="name">The name of the election.</param>
-/// <param name="newInside">A delegate that creates a candidate of the in-memory provider.</param>
+/// <param name="createInner">A delegate that creates a candidate of the in-memory provider.</param>
 /// <param name="maxHold">The maximum duration of a leadership.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
-/// <param name="session">A delegate that is called for each leadership if the election belongs to a session.</param>
-internal sealed class TestElection(LockName name, Func<IElection> newInside, TimeSpan? maxHold, TestStore store, Action<TestLease>? session = null)
+/// <param name="onSessionLease">A delegate that is called for each leadership if the election belongs to a session.</param>
+internal sealed class TestElection(LockName name, Func<IElection> createInner, TimeSpan? maxHold, TestStore store, Action<TestLease>? onSessionLease = null)
     : Election(name)
 {
     /// <summary>The value that the leader proclaims if the test holds the lock.</summary>
@@ -22,9 +22,9 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
     public override async ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        await store.ReachOrRecordAsync([Name], token: null, cancellationToken).ConfigureAwait(false);
-        await CandidateFor("").TakeForOtherHolderAsync().ConfigureAwait(false);
-        return await newInside().GetLeaderAsync(cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([Name], token: null, cancellationToken).ConfigureAwait(false);
+        await CreateCandidate("").AcquireForSimulatedHolderAsync().ConfigureAwait(false);
+        return await createInner().GetLeaderAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public override async IAsyncEnumerable<LeadershipChange> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -33,9 +33,9 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
         LeaderInfo? reported = null;
         while (true)
         {
-            await ReachAsync(cancellationToken).ConfigureAwait(false);
-            await CandidateFor("").TakeForOtherHolderAsync().ConfigureAwait(false);
-            await foreach (var change in newInside().ObserveAsync(cancellationToken).ConfigureAwait(false))
+            await WaitUntilAvailableAsync(cancellationToken).ConfigureAwait(false);
+            await CreateCandidate("").AcquireForSimulatedHolderAsync().ConfigureAwait(false);
+            await foreach (var change in createInner().ObserveAsync(cancellationToken).ConfigureAwait(false))
             {
                 // The leader is unknown during an outage. The observer reads it again after the outage.
                 if (store.Faults.Find<OutageFault>(Name) is not null)
@@ -55,26 +55,26 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
     }
 
     protected override async ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken) =>
-        (LockLease?)await CandidateFor(value).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        (LockLease?)await CreateCandidate(value).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
 
-    private TestLock CandidateFor(string value) => new(
-        new CandidateLock(Name, newInside, value),
-        new CandidateLock(Name, () => store.Inside.Election(Name), OtherLeader),
+    private TestLock CreateCandidate(string value) => new(
+        new CandidateLock(Name, createInner, value),
+        new CandidateLock(Name, () => store.Inner.Election(Name), OtherLeader),
         maxHold,
         isSemaphore: false,
         store,
-        session)
+        onSessionLease)
     {
         IsCampaign = true,
     };
 
-    private async ValueTask ReachAsync(CancellationToken cancellationToken)
+    private async ValueTask WaitUntilAvailableAsync(CancellationToken cancellationToken)
     {
-        while (await store.ReachAsync([Name], cancellationToken).ConfigureAwait(false) is { Outage: var outage })
+        while (await store.SimulateCallAsync([Name], cancellationToken).ConfigureAwait(false) is { Outage: var outage })
         {
-            var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            outage.RunWhenOver(over.SetResult);
-            await over.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var recovered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            outage.RunWhenOver(recovered.SetResult);
+            await recovered.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -3,7 +3,7 @@ namespace RedisLocking.Testing.Faults;
 /// <summary>Represents a simulated fault that affects one lock or all locks until it's disposed.</summary>
 internal class Fault(LockName? name, FaultTable faults) : IDisposable
 {
-    public bool Concerns(LockName other) => name is null || name == other;
+    public bool AppliesTo(LockName other) => name is null || name == other;
 
     public void Dispose()
     {

@@ -25,6 +25,6 @@ internal sealed class FaultTable
         where T : Fault
     {
         lock (_gate)
-            return (T?)_faults.FindLast(fault => fault is T && fault.Concerns(name));
+            return (T?)_faults.FindLast(fault => fault is T && fault.AppliesTo(name));
     }
 }

@@ -15,7 +15,7 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     /// <summary>Gets a value indicating whether the simulated holder waits for the code under test, which is the victim.</summary>
     public bool IsDeadlock { get; init; }
 
-    public static LockDeadlockException DeadlockOf(LockName name)
+    public static LockDeadlockException CreateDeadlockException(LockName name)
     {
         return new([Wait(name, "another lock"), Wait("another lock", name)]);
 
@@ -23,26 +23,26 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     }
 
     /// <summary>Acquires a lock if it's available. For a semaphore, acquires all available permits.</summary>
-    /// <param name="excluding">A lock that excludes the one that the code under test will request.</param>
-    public async ValueTask TakeAsync(IDistributedLock excluding)
+    /// <param name="conflictingLock">A lock that excludes the one that the code under test will request.</param>
+    public async ValueTask AcquireAsync(IDistributedLock conflictingLock)
     {
-        while (await excluding.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false) is { } lease)
+        while (await conflictingLock.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false) is { } lease)
         {
-            if (!TryKeep(lease))
+            if (!TryAdd(lease))
             {
-                await LockLease.GiveBackAsync(lease).ConfigureAwait(false);
+                await LockLease.ReleaseUnusedAsync(lease).ConfigureAwait(false);
                 return;
             }
         }
     }
 
     /// <summary>Acquires a read lease, so that an upgrade by the code under test has to wait.</summary>
-    public async ValueTask ReadAsync(IDistributedLock reader)
+    public async ValueTask AcquireReadLeaseAsync(IDistributedLock reader)
     {
         if (HasLeaseOf(reader.Name))
             return;
         var lease = await reader.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false);
-        if (lease is not null && !TryKeep(lease))
+        if (lease is not null && !TryAdd(lease))
             await lease.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -57,10 +57,10 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
 
         // Ignore the MinHold of the code under test. In memory, the release completes synchronously.
         foreach (var lease in leases)
-            _ = LockLease.GiveBackAsync(lease).AsTask();
+            _ = LockLease.ReleaseUnusedAsync(lease).AsTask();
     }
 
-    private bool TryKeep(ILockLease lease)
+    private bool TryAdd(ILockLease lease)
     {
         lock (_gate)
         {

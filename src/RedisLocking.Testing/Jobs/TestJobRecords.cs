@@ -9,42 +9,42 @@ namespace RedisLocking.Testing.Jobs;
 /// </summary>
 internal sealed class TestJobRecords(TestStore store) : IJobRecords
 {
-    private IJobRecords Inside => JobRecords.Of(store.Inside);
+    private IJobRecords Inner => JobRecords.From(store.Inner);
 
     public async ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
     {
-        await store.ReachOrRecordAsync([name], token: null, cancellationToken).ConfigureAwait(false);
-        return await Inside.ReadAsync(name, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        return await Inner.ReadAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
     {
-        await store.ReachOrRecordAsync([name], token: null, cancellationToken).ConfigureAwait(false);
-        return await Inside.RegisterAsync(name, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        return await Inner.RegisterAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken)
     {
-        await store.ReachOrRecordAsync([name], token: null, cancellationToken).ConfigureAwait(false);
-        await Inside.RecordSchedulerAsync(name, scheduler, since, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        await Inner.RecordSchedulerAsync(name, scheduler, since, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<JobStart> BeginAsync(
         JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
-        await store.ReachOrRecordAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
-        return await Inside.BeginAsync(lease, occurrence, maxAttempts, scheduler, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
+        return await Inner.BeginAsync(lease, occurrence, maxAttempts, scheduler, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
-        await store.ReachOrRecordAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
-        return await Inside.CompleteAsync(lease, occurrence, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
+        return await Inner.CompleteAsync(lease, occurrence, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken)
     {
-        await store.ReachOrRecordAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
-        await Inside.CancelAsync(lease, attempt, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
+        await Inner.CancelAsync(lease, attempt, cancellationToken).ConfigureAwait(false);
     }
 }

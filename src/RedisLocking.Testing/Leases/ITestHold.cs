@@ -10,6 +10,6 @@ internal interface ITestHold
     FencingToken FencingToken { get; }
 
     /// <summary>Marks the lease as lost and releases the lock. Returns false if the lease was no longer held.</summary>
-    /// <param name="why">The reason, as a clause that completes an error message.</param>
-    bool LoseBecause(string why);
+    /// <param name="reason">The reason, as a clause that completes an error message.</param>
+    bool Revoke(string reason);
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.Testing.Leases;
 /// <summary>Represents a detached lease that hasn't been released, but might have expired.</summary>
 internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : ITestHold
 {
-    private readonly IDetachedLease _inside = store.Inside.Attach(HandleText.Write([grant]));
+    private readonly IDetachedLease _inner = store.Inner.Attach(HandleText.Write([grant]));
 
     public LockName Name => grant.Name;
 
@@ -15,13 +15,13 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
     public FencingToken FencingToken => grant.Token;
 
     /// <summary>Gets a value indicating whether the lease hasn't expired. In memory, the check completes synchronously.</summary>
-    public bool IsLive => !store.IsDisposed && _inside.CheckAsync().AsTask() is { IsCompletedSuccessfully: true, Result: not null };
+    public bool IsLive => !store.IsDisposed && _inner.CheckAsync().AsTask() is { IsCompletedSuccessfully: true, Result: not null };
 
-    public bool LoseBecause(string why)
+    public bool Revoke(string reason)
     {
         // Attach first, because a release through the handle would honor MinHold.
-        if (_inside.HoldAsync().AsTask() is { IsCompletedSuccessfully: true } attached)
-            _ = LockLease.GiveBackAsync(attached.Result).AsTask();
+        if (_inner.HoldAsync().AsTask() is { IsCompletedSuccessfully: true } attached)
+            _ = LockLease.ReleaseUnusedAsync(attached.Result).AsTask();
         return store.EndDetached(LeaseId, LockEventKind.Lost);
     }
 }

@@ -10,9 +10,9 @@ internal sealed class TestDetachedLeadership(DetachedGrant grant, TestStore stor
 
     public async ValueTask<bool> ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
-        await ReachAsync(cancellationToken).ConfigureAwait(false);
-        var proclaimed = await ((IDetachedLeadership)Inside).ProclaimAsync(value, cancellationToken).ConfigureAwait(false);
+        LeaderValue.Validate(value);
+        await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
+        var proclaimed = await ((IDetachedLeadership)Inner).ProclaimAsync(value, cancellationToken).ConfigureAwait(false);
         if (!proclaimed)
             _store.EndDetached(LeaseId, LockEventKind.Lost);
         return proclaimed;

@@ -15,21 +15,21 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
 
     public FencingToken FencingToken => grant.Token;
 
-    protected IDetachedLease Inside { get; } = store.Inside.Attach(HandleText.Write([grant]));
+    protected IDetachedLease Inner { get; } = store.Inner.Attach(HandleText.Write([grant]));
 
     public async ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default)
     {
-        await ReachAsync(cancellationToken).ConfigureAwait(false);
-        var left = await Inside.CheckAsync(cancellationToken).ConfigureAwait(false);
-        if (left is null)
+        await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
+        var remaining = await Inner.CheckAsync(cancellationToken).ConfigureAwait(false);
+        if (remaining is null)
             store.EndDetached(LeaseId, LockEventKind.Lost);
-        return left;
+        return remaining;
     }
 
     public async ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default)
     {
-        await ReachAsync(cancellationToken).ConfigureAwait(false);
-        var renewed = await Inside.RenewAsync(cancellationToken).ConfigureAwait(false);
+        await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
+        var renewed = await Inner.RenewAsync(cancellationToken).ConfigureAwait(false);
         if (!renewed)
             store.EndDetached(LeaseId, LockEventKind.Lost);
         return renewed;
@@ -37,20 +37,20 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
 
     public async ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default)
     {
-        await ReachAsync(cancellationToken).ConfigureAwait(false);
-        var ours = await Inside.ReleaseAsync(cancellationToken).ConfigureAwait(false);
-        store.EndDetached(LeaseId, ours ? LockEventKind.Released : LockEventKind.Lost);
-        if (ours)
+        await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
+        var wasHeld = await Inner.ReleaseAsync(cancellationToken).ConfigureAwait(false);
+        store.EndDetached(LeaseId, wasHeld ? LockEventKind.Released : LockEventKind.Lost);
+        if (wasHeld)
             store.LoseOthersAttached(LeaseId, except: null);
-        return ours;
+        return wasHeld;
     }
 
     public async ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default)
     {
-        await ReachAsync(cancellationToken).ConfigureAwait(false);
+        await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return store.Attach(await Inside.HoldAsync(cancellationToken).ConfigureAwait(false));
+            return store.Attach(await Inner.HoldAsync(cancellationToken).ConfigureAwait(false));
         }
         catch (LockLostException)
         {
@@ -59,9 +59,9 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
         }
     }
 
-    protected ValueTask ReachAsync(CancellationToken cancellationToken)
+    protected ValueTask SimulateCallAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return store.ReachOrRecordAsync([Name], FencingToken, cancellationToken);
+        return store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken);
     }
 }

@@ -11,14 +11,14 @@ internal sealed class TestLeadership(ILeadership granted, TimeSpan? maxHold, Tes
 
     public ValueTask ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
+        LeaderValue.Validate(value);
         return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled(cancellationToken) : ProclaimCoreAsync(value, cancellationToken);
     }
 
     private async ValueTask ProclaimCoreAsync(string value, CancellationToken cancellationToken)
     {
         ThrowIfLost();
-        await _store.ReachOrRecordAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
+        await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
         ThrowIfLost();
         await granted.ProclaimAsync(value, cancellationToken).ConfigureAwait(false);
     }

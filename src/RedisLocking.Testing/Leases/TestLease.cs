@@ -9,41 +9,41 @@ namespace RedisLocking.Testing.Leases;
 /// <remarks>The inner lease has no MaxHold. This class enforces it instead, so that a lease can be lost in only one place.</remarks>
 internal class TestLease : LockLease, ITestHold
 {
-    private readonly ILockLease _granted;
+    private readonly ILockLease _inner;
     private readonly TestStore _store;
     private readonly long _grantedAt;
     private Alarm? _alarm;
-    private string? _whyLost;
+    private string? _lossReason;
     private bool _providerDisposed;
     private bool _isReleased;
 
-    public TestLease(ILockLease granted, TimeSpan? maxHold, TestStore store)
-        : base(granted.FencingToken)
+    public TestLease(ILockLease inner, TimeSpan? maxHold, TestStore store)
+        : base(inner.FencingToken)
     {
-        _granted = granted;
+        _inner = inner;
         _store = store;
         _grantedAt = store.Time.GetTimestamp();
         MaxHold = maxHold;
     }
 
-    public override LockName Name => _granted.Name;
+    public override LockName Name => _inner.Name;
 
-    public override string LeaseId => _granted.LeaseId;
+    public override string LeaseId => _inner.LeaseId;
 
-    public override TimeSpan? Ttl => _granted.Ttl;
+    public override TimeSpan? Ttl => _inner.Ttl;
 
-    public override LockAccess Access => LockAccess.Of(_granted);
+    public override LockAccess Access => LockAccess.From(_inner);
 
     protected TimeSpan? MaxHold { get; }
 
-    protected override string WhyLost => _whyLost!;
+    protected override string LossReason => _lossReason!;
 
     public override FlowRules Rules => _store.Rules;
 
     /// <summary>Gets the lease of the in-memory provider.</summary>
-    public ILockLease Inside => _granted;
+    public ILockLease Inner => _inner;
 
-    public override void RestartMinHold() => (_granted as LockLease)?.RestartMinHold();
+    public override void RestartMinHold() => (_inner as LockLease)?.RestartMinHold();
 
     /// <summary>Starts the MaxHold timer. Called once, before the code under test receives the lease.</summary>
     public void StartMaxHold()
@@ -51,17 +51,17 @@ internal class TestLease : LockLease, ITestHold
         if (MaxHold is not { } maxHold)
             return;
 
-        _alarm = new Alarm(_store.Time, _grantedAt, maxHold, LoseToMaxHold);
+        _alarm = new Alarm(_store.Time, _grantedAt, maxHold, OnMaxHoldElapsed);
         _alarm.Start();
         if (!IsHeld)
             _alarm.Dispose(); // The lease became invalid before this alarm was set.
     }
 
     /// <summary>Marks the lease as lost and releases the lock. Returns false if the lease was no longer held.</summary>
-    /// <param name="why">The reason, as a clause that completes an error message.</param>
-    public bool LoseBecause(string why)
+    /// <param name="reason">The reason, as a clause that completes an error message.</param>
+    public bool Revoke(string reason)
     {
-        Interlocked.CompareExchange(ref _whyLost, why, null);
+        Interlocked.CompareExchange(ref _lossReason, reason, null);
         return Lose();
     }
 
@@ -71,7 +71,7 @@ internal class TestLease : LockLease, ITestHold
     public void LoseWithProvider()
     {
         _providerDisposed = IsHeld;
-        LoseBecause("its provider was disposed");
+        Revoke("its provider was disposed");
     }
 
     protected override bool IsExpired()
@@ -79,20 +79,20 @@ internal class TestLease : LockLease, ITestHold
         if (MaxHold is not { } maxHold || _store.Time.GetElapsedTime(_grantedAt) < maxHold)
             return false;
 
-        Interlocked.CompareExchange(ref _whyLost, WasHeldFor(maxHold), null);
+        Interlocked.CompareExchange(ref _lossReason, FormatMaxHoldReason(maxHold), null);
         return true;
     }
 
     protected override async ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl)
     {
-        await _store.ReachOrRecordAsync([Name], FencingToken, CancellationToken.None).ConfigureAwait(false);
-        var handle = await _granted.DetachAsync(ttl).ConfigureAwait(false);
+        await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, CancellationToken.None).ConfigureAwait(false);
+        var handle = await _inner.DetachAsync(ttl).ConfigureAwait(false);
         var grant = HandleText.Read(handle)[0];
         _store.AddDetached(grant);
         return new Detachment(grant, new TestDetachedLease(grant, _store));
     }
 
-    protected override void BeginRelease(TaskCompletionSource<bool> answer) => _ = AnswerReleaseAsync(answer);
+    protected override void BeginRelease(TaskCompletionSource<bool> completion) => _ = CompleteReleaseAsync(completion);
 
     protected override void OnEnded(bool lost)
     {
@@ -104,22 +104,22 @@ internal class TestLease : LockLease, ITestHold
 
         _store.History.Add(LockEventKind.Lost, Name, FencingToken);
         if (!_providerDisposed)
-            ReleaseInside(keepsMinHold: false);
+            ReleaseInner(keepsMinHold: false);
     }
 
-    private void LoseToMaxHold() => LoseBecause(WasHeldFor(MaxHold!.Value));
+    private void OnMaxHoldElapsed() => Revoke(FormatMaxHoldReason(MaxHold!.Value));
 
-    private static string WasHeldFor(TimeSpan maxHold) => $"it was held for its MaxHold of {maxHold}";
+    private static string FormatMaxHoldReason(TimeSpan maxHold) => $"it was held for its MaxHold of {maxHold}";
 
-    private async Task AnswerReleaseAsync(TaskCompletionSource<bool> answer)
+    private async Task CompleteReleaseAsync(TaskCompletionSource<bool> completion)
     {
         try
         {
-            answer.SetResult(await ReleaseCoreAsync().ConfigureAwait(false));
+            completion.SetResult(await ReleaseCoreAsync().ConfigureAwait(false));
         }
         catch (LockUnavailableException unavailable)
         {
-            answer.SetException(unavailable);
+            completion.SetException(unavailable);
         }
     }
 
@@ -130,23 +130,23 @@ internal class TestLease : LockLease, ITestHold
 
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = IsExpired();
-        var keepsMinHold = !expired && !IsGivenBack;
-        if (await _store.ReachAsync([Name], CancellationToken.None).ConfigureAwait(false) is { } failure)
+        var keepsMinHold = !expired && !IsUnused;
+        if (await _store.SimulateCallAsync([Name], CancellationToken.None).ConfigureAwait(false) is { } failure)
         {
             _store.History.Add(LockEventKind.Unavailable, Name, FencingToken);
-            failure.Outage.RunWhenOver(() => ReleaseInside(keepsMinHold));
+            failure.Outage.RunWhenOver(() => ReleaseInner(keepsMinHold));
             throw TestStore.Unavailable(Name);
         }
 
         _store.History.Add(expired ? LockEventKind.Lost : LockEventKind.Released, Name, FencingToken);
-        ReleaseInside(keepsMinHold);
+        ReleaseInner(keepsMinHold);
         return !expired;
     }
 
     // A release in the in-memory provider never fails, and completes synchronously.
-    private void ReleaseInside(bool keepsMinHold)
+    private void ReleaseInner(bool keepsMinHold)
     {
-        _ = keepsMinHold ? _granted.DisposeAsync().AsTask() : GiveBackAsync(_granted).AsTask();
+        _ = keepsMinHold ? _inner.DisposeAsync().AsTask() : ReleaseUnusedAsync(_inner).AsTask();
         if (LeaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal))
             _store.LoseOthersAttached(LeaseId, except: this);
     }

@@ -30,14 +30,14 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         ThrowIfLost();
-        await _store.ReachOrRecordAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
+        await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
         if (_store.Faults.Find<HoldFault>(Name) is { } otherHolder)
         {
-            await otherHolder.ReadAsync(_store.Inside.ReadLock(Name)).ConfigureAwait(false);
+            await otherHolder.AcquireReadLeaseAsync(_store.Inner.ReadLock(Name)).ConfigureAwait(false);
             wait = otherHolder.IsDeadlock ? TimeSpan.Zero : wait;
         }
 
-        _store.LendInnerLeases();
+        _store.AddInnerLeasesToFlow();
         if (await granted.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false) is { } writer)
             return await ExchangeAsync(writer, LockMode.Write).ConfigureAwait(false);
 
@@ -48,7 +48,7 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
     private async ValueTask<ILockLease> DowngradeCoreAsync(CancellationToken cancellationToken)
     {
         ThrowIfLost();
-        await _store.ReachOrRecordAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
+        await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
         return await ExchangeAsync(await granted.DowngradeAsync(cancellationToken).ConfigureAwait(false), LockMode.Read).ConfigureAwait(false);
     }
 

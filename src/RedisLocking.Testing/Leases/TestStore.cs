@@ -14,7 +14,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     private volatile bool _isDisposed;
 
     /// <summary>Gets the provider that manages the locks and detects deadlocks. It's unaware of the simulated faults.</summary>
-    public InMemoryLockProvider Inside { get; } =
+    public InMemoryLockProvider Inner { get; } =
         new(new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter, QuickVictim = deadlocks.QuickVictim } }, time, loggers);
 
     /// <summary>Gets the rules for the code under test. They do not apply to the holders that the test simulates.</summary>
@@ -39,13 +39,13 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     }
 
     /// <summary>Makes the leases of the current async flow visible to the in-memory provider until the calling <c>async</c> method returns.</summary>
-    public void LendInnerLeases() => FlowLeases.LendInner<TestLease>(Rules, static lease => lease.Inside);
+    public void AddInnerLeasesToFlow() => FlowLeases.AddInnerToFlow<TestLease>(Rules, static lease => lease.Inner);
 
     /// <summary>Simulates a call to the store, with the delay that the test has set.</summary>
     /// <param name="names">The locks that the call accesses.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
     /// <returns>The first lock that has an outage, together with its fault, or null if there is no outage.</returns>
-    public async ValueTask<(LockName Name, OutageFault Outage)?> ReachAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
+    public async ValueTask<(LockName Name, OutageFault Outage)?> SimulateCallAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
         var delay = names.Max(name => Faults.Find<DelayFault>(name)?.Delay ?? TimeSpan.Zero);
         if (delay > TimeSpan.Zero)
@@ -60,22 +60,22 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         return null;
     }
 
-    /// <summary>Simulates a call like <see cref="ReachAsync"/>, but throws during an outage.</summary>
+    /// <summary>Simulates a call like <see cref="SimulateCallAsync"/>, but throws during an outage.</summary>
     /// <exception cref="LockUnavailableException">The store does not respond.</exception>
-    public async ValueTask ReachOrThrowAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
+    public async ValueTask SimulateCallOrThrowAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
-        if (await ReachAsync(names, cancellationToken).ConfigureAwait(false) is { } failure)
+        if (await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false) is { } failure)
             throw Unavailable(failure.Name);
     }
 
     /// <summary>
-    /// Simulates a call like <see cref="ReachOrThrowAsync"/>, and also records an outage in the history. Use it for calls that involve a
+    /// Simulates a call like <see cref="SimulateCallOrThrowAsync"/>, and also records an outage in the history. Use it for calls that involve a
     /// lease.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store does not respond.</exception>
-    public async ValueTask ReachOrRecordAsync(IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
+    public async ValueTask SimulateCallAndRecordOutageAsync(IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
     {
-        if (await ReachAsync(names, cancellationToken).ConfigureAwait(false) is not { } failure)
+        if (await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false) is not { } failure)
             return;
 
         History.Add(LockEventKind.Unavailable, failure.Name, token);
@@ -120,12 +120,12 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
 
     /// <summary>Records that a detached lease was released or lost, unless that was already recorded.</summary>
     /// <returns><see langword="false"/> if it was already recorded; otherwise, <see langword="true"/>.</returns>
-    public bool EndDetached(string leaseId, LockEventKind how)
+    public bool EndDetached(string leaseId, LockEventKind eventKind)
     {
         if (RemoveDetached(leaseId) is not { } ended)
             return false;
 
-        History.Add(how, ended.Name, ended.FencingToken);
+        History.Add(eventKind, ended.Name, ended.FencingToken);
         return true;
     }
 
@@ -137,13 +137,13 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     }
 
     /// <summary>Marks all matching leases as lost. Returns false if there were none.</summary>
-    public bool Lose(Func<ITestHold, bool> matches, string why)
+    public bool Lose(Func<ITestHold, bool> matches, string reason)
     {
         var lost = false;
 
         // Process an attached lease before its handle, so that the loss is recorded for the attached lease.
         foreach (var hold in Held.Where(matches).OrderBy(hold => hold is TestDetachedHold))
-            lost |= hold.LoseBecause(why);
+            lost |= hold.Revoke(reason);
         return lost;
     }
 
@@ -158,17 +158,17 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         }
     }
 
-    private void Start(TestLease lease, LockEventKind how)
+    private void Start(TestLease lease, LockEventKind eventKind)
     {
         lock (_gate)
             _held.Add(lease);
 
-        History.Add(how, lease.Name, lease.FencingToken);
+        History.Add(eventKind, lease.Name, lease.FencingToken);
         lease.StartMaxHold();
         if (_isDisposed)
             lease.LoseWithProvider();
         else if (Faults.Find<LossFault>(lease.Name) is not null)
-            lease.LoseBecause("the test called LoseWhenGranted for this lock");
+            lease.Revoke("the test called LoseWhenGranted for this lock");
     }
 
     public void Remove(TestLease lease)
@@ -190,7 +190,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
             _held.RemoveAll(hold => hold is TestDetachedHold);
         }
 
-        Inside.Dispose();
+        Inner.Dispose();
         foreach (var lease in held.OfType<TestLease>())
             lease.LoseWithProvider();
     }

@@ -6,9 +6,9 @@ namespace RedisLocking.Testing.Locks;
 
 /// <summary>Acquires multiple locks together. Each of them can have separate faults.</summary>
 /// <param name="locks">The locks.</param>
-/// <param name="inside">The equivalent combined lock of the in-memory provider.</param>
+/// <param name="inner">The equivalent combined lock of the in-memory provider.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
-internal sealed class TestJointLock(TestLock[] locks, IDistributedLock inside, TestStore store) : JointLock(locks, store.Time)
+internal sealed class TestJointLock(TestLock[] locks, IDistributedLock inner, TestStore store) : JointLock(locks, store.Time)
 {
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
@@ -29,15 +29,15 @@ internal sealed class TestJointLock(TestLock[] locks, IDistributedLock inside, T
         }
     }
 
-    protected override async ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken)
+    protected override async ValueTask<JointAttempt> TryAcquireAllAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await store.ReachOrThrowAsync([.. locks.Select(part => part.Name)], cancellationToken).ConfigureAwait(false);
+            await store.SimulateCallOrThrowAsync([.. locks.Select(part => part.Name)], cancellationToken).ConfigureAwait(false);
             foreach (var part in locks)
-                await part.TakeForOtherHolderAsync().ConfigureAwait(false);
+                await part.AcquireForSimulatedHolderAsync().ConfigureAwait(false);
 
-            return Grant(await inside.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false));
+            return Grant(await inner.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false));
         }
         catch (LockConflictException conflict)
         {

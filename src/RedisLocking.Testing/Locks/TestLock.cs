@@ -6,24 +6,24 @@ using RedisLocking.Testing.Leases;
 namespace RedisLocking.Testing.Locks;
 
 /// <summary>Wraps a lock of the in-memory provider and applies the faults that the test configures.</summary>
-/// <param name="inside">The same lock in the in-memory provider.</param>
-/// <param name="excluding">A lock in the in-memory provider that excludes this one.</param>
+/// <param name="inner">The same lock in the in-memory provider.</param>
+/// <param name="conflictingLock">A lock in the in-memory provider that excludes this one.</param>
 /// <param name="maxHold">The maximum hold time of its leases.</param>
 /// <param name="isSemaphore">Whether one caller may hold the lock multiple times.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
 /// <param name="session">A delegate that is called for each lease if the lock belongs to a session.</param>
 internal sealed class TestLock(
-    IDistributedLock inside, IDistributedLock excluding, TimeSpan? maxHold, bool isSemaphore, TestStore store, Action<TestLease>? session = null)
-    : DistributedLock(inside.Name)
+    IDistributedLock inner, IDistributedLock conflictingLock, TimeSpan? maxHold, bool isSemaphore, TestStore store, Action<TestLease>? session = null)
+    : DistributedLock(inner.Name)
 {
-    public IDistributedLock Inside => inside;
+    public IDistributedLock Inner => inner;
 
     public TimeSpan? MaxHold => maxHold;
 
     /// <summary>Gets a value indicating whether the lock represents a candidate of an election.</summary>
     public bool IsCampaign { get; init; }
 
-    public bool IsOf(TestStore other) => store == other;
+    public bool BelongsTo(TestStore other) => store == other;
 
     /// <summary>Gets the delegate that is called for each lease if the lock belongs to a session; otherwise, null.</summary>
     public Action<TestLease>? Session => session;
@@ -37,24 +37,24 @@ internal sealed class TestLock(
     }
 
     /// <summary>Acquires the lock for the simulated holder, if there is one, before the code under test requests it.</summary>
-    public ValueTask TakeForOtherHolderAsync() =>
-        store.Faults.Find<HoldFault>(Name) is { } otherHolder ? otherHolder.TakeAsync(excluding) : ValueTask.CompletedTask;
+    public ValueTask AcquireForSimulatedHolderAsync() =>
+        store.Faults.Find<HoldFault>(Name) is { } otherHolder ? otherHolder.AcquireAsync(conflictingLock) : ValueTask.CompletedTask;
 
     public override FlowRules Rules => store.Rules;
 
     public override bool ExcludesItself => !isSemaphore;
 
-    public override LockAccess Access => (inside as DistributedLock)?.Access ?? base.Access;
+    public override LockAccess Access => (inner as DistributedLock)?.Access ?? base.Access;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         try
         {
-            var asked = store.Time.GetTimestamp();
-            await store.ReachOrThrowAsync([Name], cancellationToken).ConfigureAwait(false);
-            await TakeForOtherHolderAsync().ConfigureAwait(false);
+            var startedAt = store.Time.GetTimestamp();
+            await store.SimulateCallOrThrowAsync([Name], cancellationToken).ConfigureAwait(false);
+            await AcquireForSimulatedHolderAsync().ConfigureAwait(false);
 
-            if (await AcquireInsideAsync(WaitLeft(wait, asked), onConflict, cancellationToken).ConfigureAwait(false) is { } granted)
+            if (await AcquireInnerAsync(GetRemainingWait(wait, startedAt), onConflict, cancellationToken).ConfigureAwait(false) is { } granted)
                 return Grant(granted);
 
             store.History.Add(LockEventKind.Refused, Name);
@@ -72,24 +72,24 @@ internal sealed class TestLock(
         }
     }
 
-    private async ValueTask<ILockLease?> AcquireInsideAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    private async ValueTask<ILockLease?> AcquireInnerAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         if (wait != TimeSpan.Zero && !IsCampaign && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true })
-            return onConflict == OnConflict.Throw ? throw HoldFault.DeadlockOf(Name) : null;
+            return onConflict == OnConflict.Throw ? throw HoldFault.CreateDeadlockException(Name) : null;
 
         if (Rules.Searches(wait))
-            store.LendInnerLeases();
+            store.AddInnerLeasesToFlow();
         return onConflict == OnConflict.Throw
-            ? await inside.AcquireAsync(wait, cancellationToken).ConfigureAwait(false)
-            : await inside.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+            ? await inner.AcquireAsync(wait, cancellationToken).ConfigureAwait(false)
+            : await inner.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
     }
 
     // As with a real store, the simulated delay counts toward the wait.
-    private TimeSpan WaitLeft(TimeSpan wait, long asked)
+    private TimeSpan GetRemainingWait(TimeSpan wait, long startedAt)
     {
         if (wait == Timeout.InfiniteTimeSpan)
             return wait;
-        var left = wait - store.Time.GetElapsedTime(asked);
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        var remaining = wait - store.Time.GetElapsedTime(startedAt);
+        return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
 }

@@ -6,32 +6,32 @@ using RedisLocking.Testing.Locks;
 namespace RedisLocking.Testing.Sessions;
 
 /// <summary>Wraps a session of the in-memory provider. Faults apply to its locks as they do to any other lock.</summary>
-/// <param name="inside">The session in the in-memory provider.</param>
+/// <param name="inner">The session in the in-memory provider.</param>
 /// <param name="provider">The in-memory provider.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
-internal sealed class TestSession(ILockSession inside, InMemoryLockProvider provider, TestStore store) : ILockSession
+internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provider, TestStore store) : ILockSession
 {
     private readonly Lock _gate = new();
     private readonly List<TestLease> _leases = [];
     private bool _isClosed;
 
-    public TimeSpan Ttl => inside.Ttl;
+    public TimeSpan Ttl => inner.Ttl;
 
-    public CancellationToken Lost => inside.Lost;
+    public CancellationToken Lost => inner.Lost;
 
     public IDistributedLock Mutex(LockName name) =>
-        new TestLock(inside.Mutex(name), provider.Mutex(name), maxHold: null, isSemaphore: false, store, Add);
+        new TestLock(inner.Mutex(name), provider.Mutex(name), maxHold: null, isSemaphore: false, store, Add);
 
     public IElection Election(LockName name)
     {
-        inside.Election(name); // Throws if the session is closed.
-        return new TestElection(name, () => inside.Election(name), maxHold: null, store, Add);
+        inner.Election(name); // Throws if the session is closed.
+        return new TestElection(name, () => inner.Election(name), maxHold: null, store, Add);
     }
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<TestLock, TestSession>(locks, this, static (part, session) => ReferenceEquals(part.Session?.Target, session));
-        var all = inside.AllOf([.. parts.Select(part => part.Inside)]);
+        var parts = JointParts.Flatten<TestLock, TestSession>(locks, this, static (part, session) => ReferenceEquals(part.Session?.Target, session));
+        var all = inner.AllOf([.. parts.Select(part => part.Inner)]);
         return parts is [var only] ? only : new TestJointLock(parts, all, store);
     }
 
@@ -54,7 +54,7 @@ internal sealed class TestSession(ILockSession inside, InMemoryLockProvider prov
         }
         finally
         {
-            await inside.CloseAsync().ConfigureAwait(false);
+            await inner.CloseAsync().ConfigureAwait(false);
         }
 
         return true;
@@ -76,7 +76,7 @@ internal sealed class TestSession(ILockSession inside, InMemoryLockProvider prov
     {
         lock (_gate)
         {
-            _leases.RemoveAll(earlier => !earlier.IsLive);
+            _leases.RemoveAll(existing => !existing.IsLive);
             if (!_isClosed)
             {
                 _leases.Add(lease);

@@ -18,27 +18,27 @@ internal static class HolderReply
     {
         var holders = new LockHolder[(parts.Length - start) / 2];
         for (var index = 0; index < holders.Length; index++)
-            holders[index] = Holder((string)parts[start + (2 * index)]!, Milliseconds(parts[start + (2 * index) + 1]), now);
+            holders[index] = ParseHolder((string)parts[start + (2 * index)]!, ParseMilliseconds(parts[start + (2 * index) + 1]), now);
         return holders;
     }
 
     /// <summary>Parses the waiters from the IDs in the queue.</summary>
-    public static IReadOnlyList<QueuedWaiter> ReadWaiters(RedisResult[] ids) => [.. ids.Select(id => Waiter((string)id!))];
+    public static IReadOnlyList<QueuedWaiter> ReadWaiters(RedisResult[] ids) => [.. ids.Select(id => ParseWaiter((string)id!))];
 
-    private static LockHolder Holder(string leaseId, long ends, long now)
+    private static LockHolder ParseHolder(string leaseId, long expiresAt, long now)
     {
-        var said = LeaseIdText.Read(leaseId);
+        var parsed = LeaseIdText.Read(leaseId);
         return new LockHolder(
-            leaseId, said.Owner, said.Machine, said.ProcessId, said.IsDetached, KindSuffix.ModeOf(leaseId), said.Since,
-            ends == 0 ? null : TimeSpan.FromMilliseconds(Math.Max(ends - now, 0)));
+            leaseId, parsed.Owner, parsed.Machine, parsed.ProcessId, parsed.IsDetached, KindSuffix.GetMode(leaseId), parsed.Since,
+            expiresAt == 0 ? null : TimeSpan.FromMilliseconds(Math.Max(expiresAt - now, 0)));
     }
 
-    private static QueuedWaiter Waiter(string id)
+    private static QueuedWaiter ParseWaiter(string id)
     {
-        var said = LeaseIdText.Read(id);
-        return new QueuedWaiter(said.Owner, said.Machine, said.ProcessId, KindSuffix.ModeOf(id), said.Since);
+        var parsed = LeaseIdText.Read(id);
+        return new QueuedWaiter(parsed.Owner, parsed.Machine, parsed.ProcessId, KindSuffix.GetMode(id), parsed.Since);
     }
 
     // Redis 5 formats scores above about 2^53 with an exponent. These scores are integers far below that.
-    private static long Milliseconds(RedisResult end) => (long)double.Parse((string)end!, CultureInfo.InvariantCulture);
+    private static long ParseMilliseconds(RedisResult score) => (long)double.Parse((string)score!, CultureInfo.InvariantCulture);
 }

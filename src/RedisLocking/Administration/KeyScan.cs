@@ -13,24 +13,24 @@ namespace RedisLocking.Administration;
 internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 {
     /// <summary>The maximum number of keys per step, which takes Redis a few tenths of a millisecond.</summary>
-    private const int LargestStep = 1000;
+    private const int MaxKeysPerStep = 1000;
 
     /// <summary>
     /// The maximum number of steps per page. If few keys match the pattern, a page would otherwise scan all keys. Instead, it
     /// returns the keys that were found so far.
     /// </summary>
-    private const int MostSteps = 20;
+    private const int MaxStepsPerPage = 20;
 
-    private const int MostSetbacks = 10;
+    private const int MaxRestarts = 10;
 
     private readonly Lock _gate = new();
-    private readonly string _witness = RandomNumberGenerator.GetHexString(12, lowercase: true);
+    private readonly string _sourceId = RandomNumberGenerator.GetHexString(12, lowercase: true);
     private Task _nextChange = Task.CompletedTask;
     private long _connections;
 
     /// <summary>Returns a page with approximately the requested number of matching keys, or fewer.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond, a slot migration took too long, or the servers changed too often.</exception>
-    public Task<ScanPage> PageAsync(string pattern, ScanCursor from, int size)
+    public Task<ScanPage> GetPageAsync(string pattern, ScanCursor from, int size)
     {
         var deadline = runner.Clock.Now + operationDeadline;
         return runner.RunAsync(from, (client, cursor) => ReadPageAsync(client, pattern, cursor, size, deadline), deadline);
@@ -44,39 +44,39 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
         while (!IsFull() && !cursor.Pending.IsEmpty)
         {
             var slot = cursor.NextSlot;
-            var server = await ScannedServer.OfSlotAsync(runner, client, slot, deadline).ConfigureAwait(false);
+            var server = await ScannedServer.ForSlotAsync(runner, client, slot, deadline).ConfigureAwait(false);
 
             // The runner retries a NoPrimaryException until the deadline.
-            var stateBefore = await server.ReadStateAsync(RunByConnection).ConfigureAwait(false);
-            cursor = cursor.Before(stateBefore) ?? throw new NoPrimaryException(
+            var stateBefore = await server.ReadStateAsync(IdentifyByConnection).ConfigureAwait(false);
+            cursor = cursor.BeginSteps(stateBefore) ?? throw new NoPrimaryException(
                 string.Create(CultureInfo.InvariantCulture, $"no node has all keys of hash slot {slot}, because it is being moved"));
-            if (cursor.Setbacks > MostSetbacks)
+            if (cursor.Restarts > MaxRestarts)
                 throw new StoreFailure("the servers changed repeatedly while their keys were scanned", mayHaveRun: false, innerException: null);
 
             var position = cursor.Position;
             do
             {
                 steps++;
-                var count = Math.Min(Math.Max(size - keys.Count, 64) * steps, LargestStep);
+                var count = Math.Min(Math.Max(size - keys.Count, 64) * steps, MaxKeysPerStep);
                 position = await server.ScanAsync(position, pattern, count, keys).ConfigureAwait(false);
             }
             while (position != ScanCursor.Start && !IsFull());
 
-            var state = await server.ReadStateAsync(RunByConnection).ConfigureAwait(false);
-            cursor = cursor.After(position, state);
+            var state = await server.ReadStateAsync(IdentifyByConnection).ConfigureAwait(false);
+            cursor = cursor.EndSteps(position, state);
             hasAllSlots = SlotSet.All.Except(state.Slots).IsEmpty;
         }
 
         return new ScanPage(keys, cursor.Pending.IsEmpty ? null : cursor, MayHideShards: hasAllSlots && runner.IsCluster());
 
-        bool IsFull() => steps >= MostSteps || keys.Count >= size;
+        bool IsFull() => steps >= MaxStepsPerPage || keys.Count >= size;
     }
 
     /// <summary>
     /// Identifies the server process by counting connection changes. A client can reach a different process only over a new
     /// connection, unless a proxy hides the change.
     /// </summary>
-    private ServerRun RunByConnection()
+    private ServerRun IdentifyByConnection()
     {
         lock (_gate)
         {
@@ -86,7 +86,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
                 _connections++;
             }
 
-            return new ServerRun(_witness, _connections.ToString(CultureInfo.InvariantCulture));
+            return new ServerRun(_sourceId, _connections.ToString(CultureInfo.InvariantCulture));
         }
     }
 }

@@ -16,7 +16,7 @@ namespace RedisLocking.Administration;
 internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, TimeSpan operationDeadline)
     : ILockAdministration
 {
-    private const int MostLocksACall = 64;
+    private const int MaxLocksPerCall = 64;
     private const long TooLate = -2;
     private const string AllNames = "*";
     private const string AnyLease = "";
@@ -30,33 +30,33 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            var (now, replies) = await InspectAsync([runner.Keys.Of(name)], ILockAdministration.MaxWaiters).ConfigureAwait(false);
+            var (now, replies) = await InspectAsync([runner.Keys.ForLock(name)], ILockAdministration.MaxWaiters).ConfigureAwait(false);
             var info = Read(name, replies[0], now, out var failure);
             return failure is null ? info : throw failure;
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable(name, "inspected", failure);
+            throw CreateUnavailableException(name, "inspected", failure);
         }
     }
 
     public ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var from = CheckPage(cursor, size);
+        var from = ValidatePage(cursor, size);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
-            : ListCoreAsync(prefix, runner.Keys.PatternOf(prefix), runner.Keys.TryOfKey, info => info.HolderCount > 0, from, size);
+            : ListCoreAsync(prefix, runner.Keys.GetLockPattern(prefix), runner.Keys.TryParseLockKey, info => info.HolderCount > 0, from, size);
     }
 
     /// <summary>Lists the locks that have waiters. Only queue keys are matched, so a lock without waiters is scanned but never read.</summary>
     public ValueTask<LockPage> ListWaitedForAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var from = CheckPage(cursor, size);
+        var from = ValidatePage(cursor, size);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
-            : ListCoreAsync(prefix, runner.Keys.PatternOfQueues(prefix), runner.Keys.TryOfQueue, info => info.Waiters > 0, from, size);
+            : ListCoreAsync(prefix, runner.Keys.GetQueuePattern(prefix), runner.Keys.TryParseQueueKey, info => info.Waiters > 0, from, size);
     }
 
     public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
@@ -86,7 +86,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     {
         ArgumentNullException.ThrowIfNull(name);
         cancellationToken.ThrowIfCancellationRequested();
-        var keys = runner.Keys.Of(name);
+        var keys = runner.Keys.ForLock(name);
         try
         {
             // A store returns a negative value for a lock of the other family. The lock type can change between two attempts, but not indefinitely.
@@ -94,7 +94,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
             {
                 foreach (var store in stores)
                 {
-                    var reply = await ForceInTimeAsync(store, keys, leaseId).ConfigureAwait(false);
+                    var reply = await ForceWithDeadlineAsync(store, keys, leaseId).ConfigureAwait(false);
                     var token = (long)reply[0];
                     if (token == 0)
                         return null;
@@ -105,7 +105,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable(name, "force-released", failure);
+            throw CreateUnavailableException(name, "force-released", failure);
         }
     }
 
@@ -113,15 +113,15 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     /// Force-releases a lock with a deadline on the Redis clock, because a delayed packet would otherwise revoke a later holder's lease. If the call
     /// receives no reply, this method throws only after that deadline has passed.
     /// </summary>
-    private async Task<RedisResult[]> ForceInTimeAsync(LockStore store, LockKeys keys, string leaseId)
+    private async Task<RedisResult[]> ForceWithDeadlineAsync(LockStore store, LockKeys keys, string leaseId)
     {
-        var (serverNow, _) = await InspectAsync([keys], mostWaiters: 0).ConfigureAwait(false);
+        var (serverNow, _) = await InspectAsync([keys], maxWaiters: 0).ConfigureAwait(false);
         var deadline = runner.Clock.Now + operationDeadline;
         try
         {
             var serverDeadline = serverNow + (long)operationDeadline.TotalMilliseconds;
             var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId, serverDeadline, deadline).ConfigureAwait(false);
-            return (long)reply[0] == TooLate ? throw runner.NotInTime(mayHaveRun: false) : reply;
+            return (long)reply[0] == TooLate ? throw runner.CreateTimeoutFailure(mayHaveRun: false) : reply;
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
@@ -132,7 +132,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
     }
 
-    private static ScanCursor CheckPage(string? cursor, int size)
+    private static ScanCursor ValidatePage(string? cursor, int size)
     {
         if (size is < 1 or > ILockAdministration.MaxPageSize)
             throw new ArgumentOutOfRangeException(nameof(size), size, "The page size must be between 1 and 1,000.");
@@ -140,31 +140,31 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     }
 
     private async ValueTask<LockPage> ListCoreAsync(
-        string prefix, string pattern, Func<string, LockKeys?> lockOf, Func<LockInfo, bool> isWanted, ScanCursor from, int size)
+        string prefix, string pattern, Func<string, LockKeys?> parseKey, Func<LockInfo, bool> filter, ScanCursor from, int size)
     {
         try
         {
-            var (found, next, _) = await _scan.PageAsync(pattern, from, size).ConfigureAwait(false);
+            var (found, next, _) = await _scan.GetPageAsync(pattern, from, size).ConfigureAwait(false);
 
             // Filter by prefix again, because Garnet matches patterns case-insensitively.
-            var keys = found.Select(lockOf).OfType<LockKeys>()
+            var keys = found.Select(parseKey).OfType<LockKeys>()
                 .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
                 .ToArray();
             var locks = new List<LockInfo>(keys.Length);
 
             // In a Cluster, each lock is read separately, because a script can access only one hash slot.
             var cluster = runner.Connection.Cluster.IsKnownToBeCluster;
-            foreach (var chunk in keys.Chunk(cluster ? 1 : MostLocksACall))
+            foreach (var chunk in keys.Chunk(cluster ? 1 : MaxLocksPerCall))
             {
-                var (now, replies) = await InspectAsync(chunk, mostWaiters: 0).ConfigureAwait(false);
+                var (now, replies) = await InspectAsync(chunk, maxWaiters: 0).ConfigureAwait(false);
                 for (var index = 0; index < chunk.Length; index++)
                 {
-                    if (Read(chunk[index].Name, replies[index], now, out _) is { } seen && isWanted(seen))
-                        locks.Add(seen);
+                    if (Read(chunk[index].Name, replies[index], now, out _) is { } info && filter(info))
+                        locks.Add(info);
                 }
             }
 
-            return new LockPage(locks, cluster ? next?.ToString() : next?.ToFormerText());
+            return new LockPage(locks, cluster ? next?.ToString() : next?.ToLegacyString());
         }
         catch (StoreFailure failure)
         {
@@ -172,7 +172,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
     }
 
-    private async Task<(long Now, RedisResult[] Locks)> InspectAsync(IReadOnlyList<LockKeys> locks, int mostWaiters)
+    private async Task<(long Now, RedisResult[] Locks)> InspectAsync(IReadOnlyList<LockKeys> locks, int maxWaiters)
     {
         await Task.WhenAll(locks.Select(keys => background.WaitAsync(keys.Name))).ConfigureAwait(false);
         var reply = (RedisResult[])(await runner.RunAsync(
@@ -181,9 +181,9 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
             [
                 .. locks.Select(keys => (RedisKey)keys.LockBytes),
                 .. locks.Select(keys => keys.QueueBytes),
-                .. locks.Where(_ => cluster).Select(keys => runner.CounterOf(keys.Name, cluster)),
+                .. locks.Where(_ => cluster).Select(keys => runner.GetCounterKey(keys.Name, cluster)),
             ],
-            [ILockAdministration.MaxHolders, mostWaiters],
+            [ILockAdministration.MaxHolders, maxWaiters],
             runner.Clock.Now + operationDeadline).ConfigureAwait(false))!;
         return ((long)reply[0], reply[1..]);
     }
@@ -205,15 +205,15 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         if (count == 0 && waiters == 0)
             return null;
         var holders = HolderReply.Read(parts, start: 4, now);
-        var type = holders.Count == 0 ? LockType.Mutex : KindSuffix.TypeOf(holders[0].LeaseId);
+        var type = holders.Count == 0 ? LockType.Mutex : KindSuffix.GetLockType(holders[0].LeaseId);
         return new LockInfo(name, type, holders, count, (int)waiters, permits == 0 ? null : permits)
         {
             Queue = HolderReply.ReadWaiters((RedisResult[])parts[3]!),
         };
     }
 
-    private static LockUnavailableException Unavailable(LockName name, string what, StoreFailure failure) =>
-        failure.OfLock is { } content
-            ? new LockUnavailableException(name, $"Lock '{name}' {content}.", failure)
-            : new LockUnavailableException(name, $"Lock '{name}' could not be {what}: {failure.Message}.", failure);
+    private static LockUnavailableException CreateUnavailableException(LockName name, string operation, StoreFailure failure) =>
+        failure.LockProblem is { } problem
+            ? new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure)
+            : new LockUnavailableException(name, $"Lock '{name}' could not be {operation}: {failure.Message}.", failure);
 }

@@ -13,14 +13,14 @@ namespace RedisLocking.Administration;
 /// The server that is being scanned, with the pending slots that it has owned since its scan started. Null between two servers.
 /// </param>
 /// <param name="Position">The SCAN cursor on that server.</param>
-/// <param name="Setbacks">The number of consecutive server scans that had to be discarded.</param>
-internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server = null, string Position = ScanCursor.Start, int Setbacks = 0)
+/// <param name="Restarts">The number of consecutive server scans that had to be discarded.</param>
+internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server = null, string Position = ScanCursor.Start, int Restarts = 0)
 {
     /// <summary>The SCAN cursor that indicates both the start and the end of a scan.</summary>
     public const string Start = "0";
 
     // The legacy format can't store the server's run ID. If a caller passes back the same string instance, this table still provides it.
-    private static readonly ConditionalWeakTable<string, ScanCursor> OfFormerTexts = [];
+    private static readonly ConditionalWeakTable<string, ScanCursor> LegacyCursors = [];
 
     public static ScanCursor First { get; } = new(SlotSet.All);
 
@@ -31,64 +31,64 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     /// <exception cref="ArgumentException">The string isn't a cursor from a previous page.</exception>
     public static ScanCursor Parse(string cursor)
     {
-        if (OfFormerTexts.TryGetValue(cursor, out var known))
+        if (LegacyCursors.TryGetValue(cursor, out var known))
             return known;
 
-        return TryParse(cursor.Split('~')) ?? TryParseFormer(cursor) ?? throw new ArgumentException(
+        return TryParse(cursor.Split('~')) ?? TryParseLegacy(cursor) ?? throw new ArgumentException(
             "This cursor does not come from a page of locks. Pass the Next of the previous page without changes.", nameof(cursor));
     }
 
     /// <summary>Returns the cursor for scanning the specified server, or null if that server has none of the pending slots.</summary>
-    public ScanCursor? Before(ServerState now)
+    public ScanCursor? BeginSteps(ServerState current)
     {
-        if (Kept(now) is { } kept)
-            return this with { Server = kept };
-        var slots = Pending.Intersect(now.Slots);
-        return slots.IsEmpty ? null : new ScanCursor(Pending, now with { Slots = slots }, Start, Server is null ? Setbacks : Setbacks + 1);
+        if (TryContinueOn(current) is { } continued)
+            return this with { Server = continued };
+        var slots = Pending.Intersect(current.Slots);
+        return slots.IsEmpty ? null : new ScanCursor(Pending, current with { Slots = slots }, Start, Server is null ? Restarts : Restarts + 1);
     }
 
     /// <summary>Returns the cursor after a scan has reached <paramref name="position"/>. The server's state must be read after the last step.</summary>
-    public ScanCursor After(string position, ServerState now)
+    public ScanCursor EndSteps(string position, ServerState current)
     {
-        if (Kept(now) is not { } kept)
-            return new ScanCursor(Pending, Setbacks: Setbacks + 1);
-        return position == Start ? new ScanCursor(Pending.Except(kept.Slots)) : this with { Server = kept, Position = position };
+        if (TryContinueOn(current) is not { } continued)
+            return new ScanCursor(Pending, Restarts: Restarts + 1);
+        return position == Start ? new ScanCursor(Pending.Except(continued.Slots)) : this with { Server = continued, Position = position };
     }
 
     /// <summary>
     /// Formats the cursor in the legacy format, for a server without hash slots. Previous versions can parse it, which matters because a load
     /// balancer can route the next page request to them.
     /// </summary>
-    public string ToFormerText()
+    public string ToLegacyString()
     {
         var text = $"{ServerState.OnlyNode}.{Position}";
-        OfFormerTexts.Add(text, this);
+        LegacyCursors.Add(text, this);
         return text;
     }
 
     public override string ToString() => Server is { } server
-        ? string.Create(CultureInfo.InvariantCulture, $"{Setbacks}~{Pending}~{server.Slots}~{server.Node}~{server.Run.Witness}~{server.Run.Id}~{Position}")
-        : string.Create(CultureInfo.InvariantCulture, $"{Setbacks}~{Pending}");
+        ? string.Create(CultureInfo.InvariantCulture, $"{Restarts}~{Pending}~{server.Slots}~{server.Node}~{server.Run.Source}~{server.Run.Id}~{Position}")
+        : string.Create(CultureInfo.InvariantCulture, $"{Restarts}~{Pending}");
 
     private static ScanCursor? TryParse(string[] parts)
     {
-        if (parts.Length < 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var setbacks))
+        if (parts.Length < 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var restarts))
             return null;
         if (SlotSet.TryParse(parts[1]) is not { IsEmpty: false } pending)
             return null;
         return parts[2..] switch
         {
-            [] => new ScanCursor(pending, Setbacks: setbacks),
-            [var text, var node, var witness, var id, var position] when SlotSet.TryParse(text) is { IsEmpty: false } slots && IsPosition(position) =>
-                new ScanCursor(pending, new ServerState(node, slots, new ServerRun(witness, id)), position, setbacks),
+            [] => new ScanCursor(pending, Restarts: restarts),
+            [var text, var node, var source, var id, var position] when SlotSet.TryParse(text) is { IsEmpty: false } slots && IsPosition(position) =>
+                new ScanCursor(pending, new ServerState(node, slots, new ServerRun(source, id)), position, restarts),
             _ => null,
         };
     }
 
     // The legacy format contains the node and the position. For a Cluster, that doesn't identify the completed slots, so the scan restarts.
-    private static ScanCursor? TryParseFormer(string cursor)
+    private static ScanCursor? TryParseLegacy(string cursor)
     {
-        var match = FormerCursor().Match(cursor);
+        var match = LegacyCursorRegex().Match(cursor);
         var position = match.Groups["position"].Value;
         if (!match.Success || !IsPosition(position))
             return null;
@@ -100,15 +100,15 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     private static bool IsPosition(string text) => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _);
 
     /// <summary>Returns the server with the slots that it still owns, or null if <see cref="Position"/> is no longer valid on it.</summary>
-    private ServerState? Kept(ServerState now)
+    private ServerState? TryContinueOn(ServerState current)
     {
-        if (Server is not { } before || before.Node != now.Node || !before.Run.MayBe(now.Run))
+        if (Server is not { } before || before.Node != current.Node || !before.Run.MayBeSameAs(current.Run))
             return null;
 
-        var slots = before.Slots.Intersect(now.Slots);
-        return slots.IsEmpty ? null : now with { Slots = slots };
+        var slots = before.Slots.Intersect(current.Slots);
+        return slots.IsEmpty ? null : current with { Slots = slots };
     }
 
     [GeneratedRegex(@"^(-|[^.~\s]{40})\.(?<position>[0-9]+)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex FormerCursor();
+    private static partial Regex LegacyCursorRegex();
 }

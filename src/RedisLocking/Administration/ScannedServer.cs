@@ -11,7 +11,7 @@ namespace RedisLocking.Administration;
 internal sealed partial class ScannedServer
 {
     // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified. Version 2.8 doesn't have or need this overload.
-    private static readonly SendInDatabase? InDatabase = typeof(IServer)
+    private static readonly SendInDatabase? ExecuteInDatabase = typeof(IServer)
         .GetMethod(nameof(IServer.ExecuteAsync), [typeof(int?), typeof(string), typeof(ICollection<object>), typeof(CommandFlags)])
         ?.CreateDelegate<SendInDatabase>();
 
@@ -31,25 +31,25 @@ internal sealed partial class ScannedServer
     private delegate Task<RedisResult> SendInDatabase(IServer server, int? database, string command, ICollection<object> arguments, CommandFlags flags);
 
     /// <summary>Finds the server that currently owns a slot. The client's slot map can be stale, but a call with a key is redirected.</summary>
-    public static async Task<ScannedServer> OfSlotAsync(ScriptRunner runner, IConnectionMultiplexer client, int slot, TimeSpan deadline)
+    public static async Task<ScannedServer> ForSlotAsync(ScriptRunner runner, IConnectionMultiplexer client, int slot, TimeSpan deadline)
     {
         var database = client.GetDatabase();
         if (!runner.IsCluster())
             return new ScannedServer(runner, database, node: null, deadline);
-        var keyInSlot = runner.Keys.TokenOfSlot(slot, cluster: true);
-        var endPoint = await runner.AnswerAsync(database.IdentifyEndpointAsync(keyInSlot, ScriptRunner.OnPrimary), deadline).ConfigureAwait(false);
+        var keyInSlot = runner.Keys.GetSlotCounter(slot, cluster: true);
+        var endPoint = await runner.WaitForReplyAsync(database.IdentifyEndpointAsync(keyInSlot, ScriptRunner.OnPrimary), deadline).ConfigureAwait(false);
         return new ScannedServer(runner, database, client.GetServer(endPoint!), deadline);
     }
 
     /// <summary>Reads the server's state. Call this method before the first step.</summary>
-    /// <param name="byConnection">Identifies the server process if the server doesn't report its run ID.</param>
-    public async Task<ServerState> ReadStateAsync(Func<ServerRun> byConnection)
+    /// <param name="identifyByConnection">Identifies the server process if the server doesn't report its run ID.</param>
+    public async Task<ServerState> ReadStateAsync(Func<ServerRun> identifyByConnection)
     {
-        var run = await ReadRunIdAsync().ConfigureAwait(false) is { } id ? new ServerRun(ServerRun.Server, id) : byConnection();
+        var run = await ReadRunIdAsync().ConfigureAwait(false) is { } id ? new ServerRun(ServerRun.Server, id) : identifyByConnection();
         try
         {
             if (_node is not null)
-                return ServerState.OfNode(await DescribeAsync("CLUSTER", "NODES").ConfigureAwait(false), run);
+                return ServerState.FromClusterNodes(await DescribeAsync("CLUSTER", "NODES").ConfigureAwait(false), run);
         }
         catch (RedisServerException error) when (!ServerErrors.IsPassing(error) && !ServerErrors.IsMissingPermission(error) && !MayHaveOtherNodes(_node!))
         {
@@ -69,14 +69,14 @@ internal sealed partial class ScannedServer
     }
 
     private static bool MayHaveOtherNodes(IServer node) =>
-        node.ServerType == ServerType.Cluster && node.ClusterConfiguration?.Nodes.Count(one => one.Slots.Count > 0) != 1;
+        node.ServerType == ServerType.Cluster && node.ClusterConfiguration?.Nodes.Count(clusterNode => clusterNode.Slots.Count > 0) != 1;
 
     private async Task<string?> ReadRunIdAsync()
     {
         try
         {
             var info = await DescribeAsync("INFO", "server").ConfigureAwait(false);
-            return RunId().Match(info) is { Success: true } found ? found.Groups["id"].Value : null;
+            return RunIdRegex().Match(info) is { Success: true } found ? found.Groups["id"].Value : null;
         }
         catch (RedisServerException error) when (!ServerErrors.IsPassing(error))
         {
@@ -92,7 +92,7 @@ internal sealed partial class ScannedServer
         }
         catch (RedisCommandException error) when (!ServerErrors.IsPassing(error))
         {
-            return (string)(await SendAsync("EVAL", ScriptRunner.Eval(AdministrationScripts.Describe, [], [command, part])).ConfigureAwait(false))!;
+            return (string)(await SendAsync("EVAL", ScriptRunner.GetEvalArguments(AdministrationScripts.Describe, [], [command, part])).ConfigureAwait(false))!;
         }
     }
 
@@ -100,11 +100,11 @@ internal sealed partial class ScannedServer
     {
         var call = _node is null
             ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)
-            : InDatabase?.Invoke(_node, _database.Database, command, arguments, CommandFlags.None) ?? _node.ExecuteAsync(command, arguments);
-        return _runner.AnswerAsync(call, _deadline);
+            : ExecuteInDatabase?.Invoke(_node, _database.Database, command, arguments, CommandFlags.None) ?? _node.ExecuteAsync(command, arguments);
+        return _runner.WaitForReplyAsync(call, _deadline);
     }
 
     // The pattern excludes a run ID of all zeros, which some proxies return.
     [GeneratedRegex(@"\brun_id:(?<id>0*[1-9a-f][0-9a-f]*)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex RunId();
+    private static partial Regex RunIdRegex();
 }

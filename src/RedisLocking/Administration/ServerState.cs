@@ -17,45 +17,45 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
     private const int FirstSlot = 8;
 
     /// <summary>Parses a node's reply to CLUSTER NODES. Only the node's information about itself is used, because the rest can be stale.</summary>
-    public static ServerState OfNode(string clusterNodes, ServerRun run)
+    public static ServerState FromClusterNodes(string clusterNodes, ServerRun run)
     {
         var lines = clusterNodes.Split('\n', StringSplitOptions.TrimEntries);
         var nodes = lines.Select(line => line.Split(' ')).Where(node => node.Length >= FirstSlot).ToList();
 
         // A proxy might not mark any line as "myself", or it might have one line for each shard behind its address.
-        var own = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal))
+        var self = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal))
             ?? (nodes.FindAll(node => node.Length > FirstSlot) is [var only] ? only : null);
-        if (own is null)
+        if (self is null)
             return new ServerState(OnlyNode, SlotSet.None, run);
 
-        var shards = nodes.Where(node => node == own || (node[Address] == own[Address] && node[Flags] == "master"));
+        var shards = nodes.Where(node => node == self || (node[Address] == self[Address] && node[Flags] == "master"));
         var slots = shards.SelectMany(node => node[FirstSlot..]).ToLookup(range => range.StartsWith('['));
 
         // [7->-id] is a slot that is migrating from this node. [7-<-id] is a slot that is being imported, and isn't in the node's ranges yet.
-        var open = SlotSet.Of(slots[true].Select(mark => Number(mark[1..].Split('-')[0])));
-        return new ServerState(own[0], SlotSet.Of(slots[false].SelectMany(SlotsOf)).Except(open), run);
+        var migrating = SlotSet.Create(slots[true].Select(mark => ParseSlot(mark[1..].Split('-')[0])));
+        return new ServerState(self[0], SlotSet.Create(slots[false].SelectMany(ParseRange)).Except(migrating), run);
     }
 
-    private static IEnumerable<int> SlotsOf(string range)
+    private static IEnumerable<int> ParseRange(string range)
     {
         var ends = range.Split('-');
-        return Enumerable.Range(Number(ends[0]), Number(ends[^1]) - Number(ends[0]) + 1);
+        return Enumerable.Range(ParseSlot(ends[0]), ParseSlot(ends[^1]) - ParseSlot(ends[0]) + 1);
     }
 
-    private static int Number(string digits) => int.Parse(digits, CultureInfo.InvariantCulture);
+    private static int ParseSlot(string digits) => int.Parse(digits, CultureInfo.InvariantCulture);
 }
 
 /// <summary>Identifies a server process.</summary>
-/// <param name="Witness">
+/// <param name="Source">
 /// The source of the ID: <see cref="Server"/> for the server's run ID, or a random string for a client that counts its connection changes.
 /// </param>
 /// <param name="Id">The ID.</param>
-internal readonly record struct ServerRun(string Witness, string Id)
+internal readonly record struct ServerRun(string Source, string Id)
 {
     public const string Server = "run";
 
     public static ServerRun Unknown { get; } = new("", "");
 
     /// <summary>Returns whether both values might identify the same process. IDs from different sources can't be compared.</summary>
-    public bool MayBe(ServerRun other) => Witness != other.Witness || Id == other.Id;
+    public bool MayBeSameAs(ServerRun other) => Source != other.Source || Id == other.Id;
 }

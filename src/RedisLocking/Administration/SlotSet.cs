@@ -30,7 +30,7 @@ internal sealed class SlotSet
         }
     }
 
-    public static SlotSet Of(params IEnumerable<int> slots)
+    public static SlotSet Create(params IEnumerable<int> slots)
     {
         var bits = new BitArray(HashSlot.Count);
         foreach (var slot in slots)

@@ -31,7 +31,7 @@ internal static class MisplacedSettings
             return [];
 
         var name = RemoveSeparators(entry.Key);
-        var isSimilarSection = SimilarSectionNames.Contains(name, StringComparer.OrdinalIgnoreCase) || Spelling.Closest(name, [Section]) is not null;
+        var isSimilarSection = SimilarSectionNames.Contains(name, StringComparer.OrdinalIgnoreCase) || Spelling.FindClosest(name, [Section]) is not null;
         if (isSimilarSection)
             return entry.GetChildren().Select(child => (child, RemoveSeparators(child.Key)));
 

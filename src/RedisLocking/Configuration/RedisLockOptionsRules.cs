@@ -55,7 +55,7 @@ internal static class RedisLockOptionsRules
             broken.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, because a lock that is handed off is kept for its next holder that long.");
         if (options.HoldsOff && options.Ttl > options.HoldOff)
             broken.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be at most {nameof(options.RestartHoldOff)}, {options.HoldOff}.");
-        if (DeadlockOptionsRules.FindMistake(options.Deadlocks) is { } mistake)
+        if (DeadlockOptionsRules.Validate(options.Deadlocks) is { } mistake)
             broken.Add(mistake);
         return broken;
     }

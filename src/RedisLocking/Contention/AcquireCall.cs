@@ -2,10 +2,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Represents a call to <c>acquire.lua</c> whose reply is decoded as an <see cref="AskReply"/>.</summary>
+/// <summary>Represents a call to <c>acquire.lua</c> whose reply is decoded as an <see cref="AcquireReply"/>.</summary>
 internal abstract class AcquireCall : BatchedCall
 {
-    public sealed override void OnReply(long reply) => OnReply(AskReply.From(reply));
+    public sealed override void OnReply(long reply) => OnReply(AcquireReply.From(reply));
 
-    protected abstract void OnReply(AskReply reply);
+    protected abstract void OnReply(AcquireReply reply);
 }

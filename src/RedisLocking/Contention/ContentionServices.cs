@@ -11,8 +11,8 @@ namespace RedisLocking.Contention;
 internal sealed class ContentionServices
 {
     private readonly Sweeper _sweeper;
-    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _leaving = 1; // The pending leave calls, plus one until the provider is disposed.
+    private readonly TaskCompletionSource _leavesCompleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _pendingLeaves = 1; // The pending leave calls, plus one until the provider is disposed.
 
     /// <param name="host">The host of the leases.</param>
     /// <param name="ids">Creates the provider's lease IDs.</param>
@@ -67,7 +67,7 @@ internal sealed class ContentionServices
         if (MinHolds.IsUnconfirmed(leaseId))
             return;
 
-        Interlocked.Increment(ref _leaving);
+        Interlocked.Increment(ref _pendingLeaves);
         Wake.Remove(leaseId);
         try
         {
@@ -79,7 +79,7 @@ internal sealed class ContentionServices
         }
         finally
         {
-            CountLeft();
+            OnLeaveCompleted();
         }
     }
 
@@ -87,15 +87,15 @@ internal sealed class ContentionServices
     /// Returns a task that completes when all abandoned IDs have left their queues or were passed to the sweeper. Call this method
     /// once, after the last ID was created.
     /// </summary>
-    public Task LeftAsync()
+    public Task WaitForLeavesAsync()
     {
-        CountLeft();
-        return _left.Task;
+        OnLeaveCompleted();
+        return _leavesCompleted.Task;
     }
 
-    private void CountLeft()
+    private void OnLeaveCompleted()
     {
-        if (Interlocked.Decrement(ref _leaving) == 0)
-            _left.TrySetResult();
+        if (Interlocked.Decrement(ref _pendingLeaves) == 0)
+            _leavesCompleted.TrySetResult();
     }
 }

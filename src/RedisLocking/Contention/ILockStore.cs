@@ -13,10 +13,10 @@ internal interface ILockStore
     TimeSpan OperationDeadline { get; }
 
     /// <summary>Gets whether the store has ever been connected.</summary>
-    bool WasReached { get; }
+    bool WasConnected { get; }
 
     /// <summary>Gets whether an acquisition remains valid if its reply is lost, so that the outcome can be queried by the lease ID.</summary>
-    bool KeepsUnansweredGrants { get; }
+    bool CanRecoverLostReplies { get; }
 
     /// <summary>Gets the queue for calls that acquire a free lock. The reply is a fencing token or the state of the lock.</summary>
     ICallQueue Acquires { get; }
@@ -27,11 +27,11 @@ internal interface ILockStore
     /// <summary>Gets the queue for calls that renew a lease. The reply is 1, or 0 if Redis no longer has the lease.</summary>
     ICallQueue Renewals { get; }
 
-    /// <summary>Gets the queue for keep-alive calls, whose reply is a <see cref="StayReply"/>. Null if the store has no waiter queues.</summary>
-    ICallQueue? Stays { get; }
+    /// <summary>Gets the queue for keep-alive calls, whose reply is a <see cref="KeepAliveReply"/>. Null if the store has no waiter queues.</summary>
+    ICallQueue? KeepAlives { get; }
 
     /// <summary>Joins the queue of a lock, at the back or at the front, or polls the state of an ID that has already joined.</summary>
-    Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false);
+    Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false);
 
     /// <summary>Extends a lease and reserves new tokens. For a semaphore, also reports which of <paramref name="otherIds"/> are still held.</summary>
     Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null);
@@ -40,5 +40,5 @@ internal interface ILockStore
     Task<bool> LeaveAsync(LockKeys keys, string leaseId);
 
     /// <summary>Releases a lease, but leaves the lock held until the lease's MinHold elapses. Returns true if the lease held the lock.</summary>
-    Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end);
+    Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end);
 }

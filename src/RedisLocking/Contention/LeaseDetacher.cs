@@ -12,9 +12,9 @@ namespace RedisLocking.Contention;
 /// <param name="host">The host of the leases.</param>
 /// <param name="sweeper">Removes IDs that no longer have a holder from Redis.</param>
 /// <param name="acks">Waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</param>
-/// <param name="longestTtl">The maximum TTL, or null for no limit.</param>
+/// <param name="maxTtl">The maximum TTL, or null for no limit.</param>
 /// <param name="attach">Creates the detached lease for one lock of a handle.</param>
-internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks? acks, TimeSpan? longestTtl, Func<DetachedGrant, IDetachedLease> attach)
+internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks? acks, TimeSpan? maxTtl, Func<DetachedGrant, IDetachedLease> attach)
 {
     /// <summary>
     /// Converts a pinned lock entry to a detached lease. The handle's secret is created before Redis is called, so the call can be retried if its
@@ -23,22 +23,22 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// <exception cref="ArgumentException">The TTL is too long.</exception>
     /// <exception cref="LockLostException">The entry no longer holds the lock.</exception>
     /// <exception cref="LockUnavailableException">Redis didn't respond. If the script might have run, the entry is lost.</exception>
-    public async Task<Detachment> DetachAsync(ScriptedKind kind, Hold hold, TimeSpan ttl)
+    public async Task<Detachment> DetachAsync(ScriptedKind kind, LockEntry entry, TimeSpan ttl)
     {
-        LongestTtl.ThrowIfExceeded(longestTtl, ttl, "a handle of lock", hold.Keys.Name, nameof(ttl));
+        LongestTtl.ThrowIfExceeded(maxTtl, ttl, "a handle of lock", entry.Keys.Name, nameof(ttl));
         var secret = DetachedGrant.NewSecret();
-        var minHold = hold.For.MinHoldLeftAfter(host.Clock.Now - hold.Lease!.MinHoldFrom);
-        var before = DetachedGrant.IdBeforeToken(hold.Keys.Name, hold.For.Owner, ttl, minHold, secret);
+        var minHold = entry.LeaseTerms.MinHoldLeftAfter(host.Clock.Now - entry.Lease!.MinHoldStartedAt);
+        var idBeforeToken = DetachedGrant.CreateIdPrefix(entry.Keys.Name, entry.LeaseTerms.Owner, ttl, minHold, secret);
         var token = await LeaseReplacement.RunAsync(
-            hold,
-            deadline => DetachAsync(kind, hold, before, ttl, deadline),
+            entry,
+            deadline => DetachAsync(kind, entry, idBeforeToken, ttl, deadline),
             kind.Store.OperationDeadline,
             "detached",
-            () => sweeper.Sweep(hold.Id, () => DeleteAsync(kind, hold.Keys, hold.Id, before, ttl))).ConfigureAwait(false);
+            () => sweeper.Sweep(entry.Id, () => DeleteAsync(kind, entry.Keys, entry.Id, idBeforeToken, ttl))).ConfigureAwait(false);
         if (token is not { } granted)
-            throw LossCause.Refused.ToException(hold.Keys.Name);
+            throw LossCause.Rejected.ToException(entry.Keys.Name);
 
-        var grant = new DetachedGrant(hold.Keys.Name, kind.DetachedSuffix, hold.For.Owner, ttl, granted, secret, minHold);
+        var grant = new DetachedGrant(entry.Keys.Name, kind.DetachedSuffix, entry.LeaseTerms.Owner, ttl, granted, secret, minHold);
         return new Detachment(grant, attach(grant));
     }
 
@@ -48,19 +48,19 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// </summary>
     /// <returns>The detached lease, or null if another caller holds the lock.</returns>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
-    public async Task<Detachment?> TakeAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
+    public async Task<Detachment?> AcquireAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
     {
         var secret = DetachedGrant.NewSecret();
-        var call = new HandleGrantCall(keys, DetachedGrant.IdBeforeToken(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret), terms.Ttl);
+        var call = new DetachedAcquireCall(keys, DetachedGrant.CreateIdPrefix(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret), terms.Ttl);
         kind.Store.Acquires.Send(call);
         long token;
         try
         {
-            token = await call.Answer.ConfigureAwait(false);
+            token = await call.Reply.ConfigureAwait(false);
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
-            token = kind.Store.KeepsUnansweredGrants ? await AskAfterAsync(kind, call, terms.Ttl).ConfigureAwait(false) : 0;
+            token = kind.Store.CanRecoverLostReplies ? await RecoverLostReplyAsync(kind, call, terms.Ttl).ConfigureAwait(false) : 0;
             if (token == 0)
             {
                 sweeper.Sweep(call.Id, () => DeleteAsync(kind, keys, call.Id, call.Id, terms.Ttl));
@@ -74,16 +74,16 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         return new Detachment(grant, attach(grant));
     }
 
-    private async Task<long> DetachAsync(ScriptedKind kind, Hold hold, string before, TimeSpan ttl, TimeSpan deadline)
+    private async Task<long> DetachAsync(ScriptedKind kind, LockEntry entry, string idBeforeToken, TimeSpan ttl, TimeSpan deadline)
     {
-        var token = await kind.Scripts.DetachAsync(hold.Keys, hold.Id, before, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
+        var token = await kind.Scripts.DetachAsync(entry.Keys, entry.Id, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
         if (token != 0 && acks is not null)
-            await acks.WaitAsync(hold.Keys.Lock, DetachedId(kind, before, token)).ConfigureAwait(false);
+            await acks.WaitAsync(entry.Keys.Lock, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
         return token;
     }
 
     // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
-    private Task<long> AskAfterAsync(ScriptedKind kind, HandleGrantCall call, TimeSpan ttl) => LostAnswer.FindTokenAsync(
+    private Task<long> RecoverLostReplyAsync(ScriptedKind kind, DetachedAcquireCall call, TimeSpan ttl) => LostReplyRecovery.FindTokenAsync(
         () => kind.Scripts.DetachAsync(call.Keys, call.Id, call.Id, kind.DetachedSuffix, ttl, call.Deadline), host.Clock, call.Deadline);
 
     // Redis might have the lease under its detached ID or still under its previous ID. Neither has a holder.
@@ -91,9 +91,9 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     {
         var token = await kind.Scripts.DetachAsync(
             keys, leaseId, idBeforeToken, kind.DetachedSuffix, ttl, host.Clock.Now + kind.Store.OperationDeadline).ConfigureAwait(false);
-        return token != 0 && await kind.Store.LeaveAsync(keys, DetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
+        return token != 0 && await kind.Store.LeaveAsync(keys, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
     }
 
-    private static string DetachedId(ScriptedKind kind, string idBeforeToken, long token) =>
+    private static string GetDetachedId(ScriptedKind kind, string idBeforeToken, long token) =>
         string.Create(CultureInfo.InvariantCulture, $"{idBeforeToken}{token}{kind.DetachedSuffix}");
 }

@@ -22,7 +22,7 @@ internal partial class LockCoordinator
             var isBlocked = _stage == Stage.Held || IsQueued;
             if (!isBlocked || !waiter.IsIn_NeedsGate(this))
                 return null;
-            return new BlockedWait(_kind.Permits, _kind.ReaderId, waiter.Taken_NeedsGate());
+            return new BlockedWait(_kind.Permits, _kind.ReaderId, waiter.GetAcquired_NeedsGate());
         }
     }
 
@@ -31,6 +31,6 @@ internal partial class LockCoordinator
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {
         if (TryRemove(waiter))
-            _kind.EndVictim(waiter, deadlock);
+            _kind.FailVictim(waiter, deadlock);
     }
 }

@@ -9,48 +9,48 @@ namespace RedisLocking.Contention;
 /// Contains the transitions for a held lock. The coordinator gives the lock entry to one local waiter after another, and releases the lock in Redis
 /// when no local waiter can have it next.
 /// </summary>
-internal partial class LockCoordinator : IHoldOwner
+internal partial class LockCoordinator : ILockEntryOwner
 {
     /// <summary>
     /// The result of the previous lease's release, while the entry waits for fencing tokens. It's completed when the entry gets a new lease or is
     /// released in Redis. It therefore indicates whether Redis still had the lock, and a provider that is being disposed waits for the entry.
     /// </summary>
-    private TaskCompletionSource<bool>? _openRelease;
+    private TaskCompletionSource<bool>? _pendingRelease;
 
     /// <summary>Gets whether the previous holder is still waiting for the result of its release.</summary>
-    public bool HasOpenRelease => _openRelease is not null;
+    public bool HasPendingRelease => _pendingRelease is not null;
 
     /// <summary>
-    /// Gets how long a new entry is known to be valid. In a session, this is the session's TTL, as the remarks of <see cref="Hold"/> explain.
+    /// Gets how long a new entry is known to be valid. In a session, this is the session's TTL, as the remarks of <see cref="LockEntry"/> explain.
     /// </summary>
-    private TimeSpan FirstTtl => Session?.Ttl ?? _terms.Ttl;
+    private TimeSpan InitialTtl => Session?.Ttl ?? _terms.Ttl;
 
     /// <summary>Creates a lock entry and a lease for an ID that holds the lock in Redis but that this coordinator didn't acquire.</summary>
-    public RedisLease Adopt(string leaseId, TimeSpan until, FencingToken token)
+    public RedisLease Adopt(string leaseId, TimeSpan deadline, FencingToken token)
     {
-        Hold hold;
+        LockEntry entry;
         RedisLease lease;
         lock (_stripe.Gate)
         {
             _id = leaseId;
             MoveTo_NeedsGate(Stage.Held);
-            _hold = hold = new Hold(this, leaseId, _terms, until);
-            lease = NewLease_NeedsGate(hold, token, Now);
+            _entry = entry = new LockEntry(this, leaseId, _terms, deadline);
+            lease = NewLease_NeedsGate(entry, token, Now);
         }
 
-        hold.GiveTo(lease);
+        entry.AssignTo(lease);
         return lease;
     }
 
-    public Hold? Hold_NeedsGate() => _hold;
+    public LockEntry? GetEntry_NeedsGate() => _entry;
 
-    public Task<bool> PinAsync(Hold hold, TimeSpan ttl) => _kind.PinAsync(Keys, hold.Id, ttl);
+    public Task<bool> PinAsync(LockEntry entry, TimeSpan ttl) => _kind.PinAsync(Keys, entry.Id, ttl);
 
-    public Condition? PinnedBy(Hold hold) => _kind.PinnedBy(Keys, hold.Id);
+    public Condition? GetPinCondition(LockEntry entry) => _kind.GetPinCondition(Keys, entry.Id);
 
-    public Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => _kind.DetachAsync(hold, ttl);
+    public Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => _kind.DetachAsync(entry, ttl);
 
-    public void Release(Hold hold, TaskCompletionSource<bool> answer)
+    public void Release(LockEntry entry, TaskCompletionSource<bool> result)
     {
         Step step;
         var hasPassed = false;
@@ -59,19 +59,19 @@ internal partial class LockCoordinator : IHoldOwner
             // The permit queue might have been created after this entry was acquired.
             _hadBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { HadBlockedCaller: true };
             var now = Now;
-            if (_hold != hold)
+            if (_entry != entry)
             {
                 // The entry was lost, but its ID might still be in Redis and must be deleted.
-                step = Step.Release(hold, answer);
+                step = Step.Release(entry, result);
             }
-            else if (!TryPass_NeedsGate(hold, now, out step))
+            else if (!TryPass_NeedsGate(entry, now, out step))
             {
-                step = BeginRelease_NeedsGate(hold, answer);
+                step = BeginRelease_NeedsGate(entry, result);
             }
-            else if (_stage == Stage.ToppingUp && (IsShared || !_turn.IsReleaseConfirmed))
+            else if (_stage == Stage.FetchingTokens && (IsShared || !_turn.IsReleaseConfirmed))
             {
                 // After the budget has expired, only Redis can confirm that the lease still held the lock.
-                _openRelease = answer;
+                _pendingRelease = result;
             }
             else
             {
@@ -80,62 +80,62 @@ internal partial class LockCoordinator : IHoldOwner
         }
 
         if (hasPassed)
-            ConfirmPass(hold, answer);
-        Do(step);
+            ConfirmPass(entry, result);
+        Execute(step);
     }
 
-    private void ConfirmPass(Hold hold, TaskCompletionSource<bool> answer)
+    private void ConfirmPass(LockEntry entry, TaskCompletionSource<bool> releaseResult)
     {
-        Host.Released(hold, stillOurs: true);
-        answer.SetResult(true);
+        Host.OnReleased(entry, wasHeld: true);
+        releaseResult.SetResult(true);
     }
 
-    private TaskCompletionSource<bool>? TakeOpenRelease_NeedsGate()
+    private TaskCompletionSource<bool>? TakePendingRelease_NeedsGate()
     {
-        var answer = _openRelease;
-        _openRelease = null;
-        return answer;
+        var releaseResult = _pendingRelease;
+        _pendingRelease = null;
+        return releaseResult;
     }
 
     /// <summary>Called when the release has completed, or when it has failed and the ID is being swept.</summary>
-    public void OnReleased(Hold hold) => EndTurn(hold);
+    public void OnReleased(LockEntry entry) => EndTurn(entry);
 
     /// <summary>Ensures that the entry's ID is removed from Redis when it's unknown whether the release ran.</summary>
-    public void Sweep(Hold hold) => _kind.SweepReleased(Keys, hold.Id);
+    public void Sweep(LockEntry entry) => _kind.SweepReleased(Keys, entry.Id);
 
-    public void OnLost(Hold hold)
+    public void OnLost(LockEntry entry)
     {
         // During a shutdown, the lock must remain in Redis while its holder works, so the coordinator keeps the entry until it's released. Otherwise,
         // a late message or reply about the acquisition would look like an unused grant, and the lock would be released.
         lock (_stripe.Gate)
         {
-            if (hold.Loss == LossCause.Shutdown && _stage == Stage.Held)
+            if (entry.Loss == LossCause.Shutdown && _stage == Stage.Held)
                 return;
         }
 
-        EndTurn(hold);
+        EndTurn(entry);
     }
 
-    private void EndTurn(Hold hold)
+    private void EndTurn(LockEntry entry)
     {
         Step step;
-        TaskCompletionSource<bool>? answer;
+        TaskCompletionSource<bool>? releaseResult;
         lock (_stripe.Gate)
         {
-            if (_hold != hold)
+            if (_entry != entry)
                 return;
             OnTurnEnding_NeedsGate();
-            _hold = null;
-            answer = TakeOpenRelease_NeedsGate();
-            step = ContinueOrForget_NeedsGate();
+            _entry = null;
+            releaseResult = TakePendingRelease_NeedsGate();
+            step = ContinueOrRetire_NeedsGate();
         }
 
-        _kind.Wake.Remove(hold.Id);
+        _kind.Wake.Remove(entry.Id);
 
         // An entry that is lost between two leases has no holder to release it.
-        if (answer is not null)
-            Do(Step.Release(hold, answer));
-        Do(step);
+        if (releaseResult is not null)
+            Execute(Step.Release(entry, releaseResult));
+        Execute(step);
     }
 
     /// <summary>Called before the coordinator removes an entry that was released or lost.</summary>
@@ -143,71 +143,71 @@ internal partial class LockCoordinator : IHoldOwner
     {
     }
 
-    private Step StartHold_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? how)
+    private Step CreateEntry_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? handoffKind)
     {
-        var hold = new Hold(this, id, _terms, LeaseClock.Deadline(sent, FirstTtl)) { IsContended = how is not null };
-        if (hold.IsOver)
+        var entry = new LockEntry(this, id, _terms, LeaseClock.Deadline(sent, InitialTtl)) { IsContended = handoffKind is not null };
+        if (entry.IsOver)
             return FailLateGrant_NeedsGate();
 
-        DropPlace_NeedsGate();
-        _hold = hold;
-        _hold.Tokens = new HoldTokens(token, tokens);
-        _grants.Begin();
+        DropQueueEntry_NeedsGate();
+        _entry = entry;
+        _entry.Tokens = new ReservedTokens(token, tokens);
+        _tokenEstimator.StartTurn();
         _turn.OnGranted(_kind, sent, Now);
         _othersWait = false;
-        _holderUntil = TimeSpan.Zero;
+        _holderExpiresAt = TimeSpan.Zero;
         if (_kind.Acks is null)
-            return AcceptGrant_NeedsGate(hold, how);
+            return AcceptGrant_NeedsGate(entry, handoffKind);
 
         MoveTo_NeedsGate(Stage.Acknowledging);
-        return Step.Acknowledge(hold, how);
+        return Step.Acknowledge(entry, handoffKind);
     }
 
-    private Step AcceptGrant_NeedsGate(Hold hold, string? how)
+    private Step AcceptGrant_NeedsGate(LockEntry entry, string? handoffKind)
     {
         _outage = null;
-        return StartTurn_NeedsGate(hold, how);
+        return StartTurn_NeedsGate(entry, handoffKind);
     }
 
-    protected virtual Step StartTurn_NeedsGate(Hold hold, string? how)
+    protected virtual Step StartTurn_NeedsGate(LockEntry entry, string? handoffKind)
     {
         var now = Now;
         _turn.Begin(_kind, Waiters.Count, now);
-        var step = GiveToNext_NeedsGate(hold, how, now);
+        var step = GiveToNext_NeedsGate(entry, handoffKind, now);
 
         // If no caller received the lock, don't report a conflict to the overdue waiters. They try again after the entry is released.
-        return step.What == Step.Kind.Give ? Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure: null), failure: null) : step;
+        return step.Action == Step.StepAction.Give ? Reject_NeedsGate(step, TakeOverdue_NeedsGate(failure: null), failure: null) : step;
     }
 
-    protected Step Give_NeedsGate(Hold hold, Waiter waiter, FencingToken token, string? how, TimeSpan now)
+    protected Step Give_NeedsGate(LockEntry entry, Waiter waiter, FencingToken token, string? handoffKind, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
         _turn.CountGrant();
-        return Step.Give(hold, NewLease_NeedsGate(hold, token, now), waiter, how, TakeOpenRelease_NeedsGate());
+        return Step.Give(entry, NewLease_NeedsGate(entry, token, now), waiter, handoffKind, TakePendingRelease_NeedsGate());
     }
 
-    private RedisLease NewLease_NeedsGate(Hold hold, FencingToken token, TimeSpan now)
+    private RedisLease NewLease_NeedsGate(LockEntry entry, FencingToken token, TimeSpan now)
     {
-        var lease = _kind.NewLease(hold, token, _grants.Next());
+        var lease = _kind.CreateLease(entry, token, _tokenEstimator.CountLease());
         lease.GrantedAt = now;
         Host.CountUnreleased();
         return lease;
     }
 
-    protected Step BeginRelease_NeedsGate(Hold hold, TaskCompletionSource<bool>? answer)
+    protected Step BeginRelease_NeedsGate(LockEntry entry, TaskCompletionSource<bool>? releaseResult)
     {
         MoveTo_NeedsGate(Stage.Releasing);
-        return Step.Release(hold, answer ?? TakeOpenRelease_NeedsGate());
+        return Step.Release(entry, releaseResult ?? TakePendingRelease_NeedsGate());
     }
 
     /// <summary>Releases an entry that no caller in this process can use.</summary>
-    private Step GiveBack_NeedsGate(Hold hold)
+    private Step ReleaseUnused_NeedsGate(LockEntry entry)
     {
-        if (!_kind.IsLeftUnlessTaken)
-            return BeginRelease_NeedsGate(hold, answer: null);
+        if (!_kind.LeavesIfUnused)
+            return BeginRelease_NeedsGate(entry, releaseResult: null);
 
-        _hold = null;
-        Forget_NeedsGate();
-        return Step.Leave(hold.Id);
+        _entry = null;
+        Retire_NeedsGate();
+        return Step.Leave(entry.Id);
     }
 }

@@ -12,24 +12,24 @@ internal partial class LockCoordinator
     {
         Step step;
         lock (_stripe.Gate)
-            step = StartHold_NeedsGate(_id, sent, token, tokens: 1, how: null);
-        Do(step);
+            step = CreateEntry_NeedsGate(_id, sent, token, tokens: 1, handoffKind: null);
+        Execute(step);
     }
 
     /// <summary>Withdraws a waiter whose locks weren't acquired together. This doesn't indicate whether this particular lock is held.</summary>
     public void Withdraw(Waiter waiter)
     {
         Step step;
-        bool waited;
+        bool wasWaiting;
         lock (_stripe.Gate)
         {
-            waited = Waiters.Remove(waiter);
-            step = ContinueOrForget_NeedsGate();
+            wasWaiting = Waiters.Remove(waiter);
+            step = ContinueOrRetire_NeedsGate();
         }
 
-        if (waited)
-            waiter.End(LockAttempt.Conflict(holderExpiresIn: null));
-        Do(step);
+        if (wasWaiting)
+            waiter.Complete(LockAttempt.Conflict(holderExpiresIn: null));
+        Execute(step);
     }
 
     /// <summary>Called when the call for multiple locks has failed.</summary>

@@ -8,57 +8,57 @@ namespace RedisLocking.Contention;
 internal partial class LockCoordinator
 {
     /// <summary>The number of pending calls that join the queue. A leave call can overtake them.</summary>
-    private byte _openJoins;
+    private byte _pendingJoins;
 
-    private Abandonment? _abandonment;
+    private AbandonedRequest? _abandonedRequest;
 
-    private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.Nothing;
+    private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.None;
 
     /// <summary>Leaves the queue because no local caller is waiting. A pending attempt or a held lock is left to complete normally.</summary>
     protected Step LeaveQueue_NeedsGate()
     {
         // An upgrade is rejected while a previous upgrade is still in the queue, so later callers must wait for its removal too.
-        var needsCleanup = _stage == Stage.Asking ? _openJoins > 0 || _kind.IsLeftUnlessTaken : _stage is Stage.Attempting or Stage.Acknowledging;
+        var needsCleanup = _stage == Stage.Waiting ? _pendingJoins > 0 || _kind.LeavesIfUnused : _stage is Stage.Attempting or Stage.Acknowledging;
         if (needsCleanup)
             Abandon_NeedsGate();
-        if (_stage != Stage.Asking)
-            return Step.Nothing;
-        var joinMayBeLate = _place!.JoinMayBeLate;
-        Forget_NeedsGate();
+        if (_stage != Stage.Waiting)
+            return Step.None;
+        var joinMayBeLate = _queueEntry!.JoinMayBeLate;
+        Retire_NeedsGate();
         return joinMayBeLate ? Step.Sweep(_id) : Step.Leave(_id);
     }
 
     private void Abandon_NeedsGate()
     {
-        if (_abandonment is null)
+        if (_abandonedRequest is null)
         {
-            _abandonment = new Abandonment();
-            Host.Abandoned.Add(Name, _abandonment.Task);
+            _abandonedRequest = new AbandonedRequest();
+            Host.Abandoned.Add(Name, _abandonedRequest.Task);
         }
 
-        _abandonment.HasNewCaller = false;
+        _abandonedRequest.HasNewCaller = false;
     }
 
     /// <summary>Completes an abandoned request if nothing remains to clean up. Called after each of its steps.</summary>
-    /// <param name="abandonment">The abandoned request.</param>
+    /// <param name="abandonedRequest">The abandoned request.</param>
     /// <param name="leave">The leave call that the step sent, if any.</param>
-    private async Task EndIfSettledAsync(Abandonment abandonment, Task? leave)
+    private async Task CompleteIfCleanedUpAsync(AbandonedRequest abandonedRequest, Task? leave)
     {
         lock (_stripe.Gate)
         {
-            leave ??= abandonment.LastLeave;
-            abandonment.LastLeave = leave;
-            if (!abandonment.HasNewCaller && (_stage != Stage.Gone || _openJoins > 0))
+            leave ??= abandonedRequest.LastLeave;
+            abandonedRequest.LastLeave = leave;
+            if (!abandonedRequest.HasNewCaller && (_stage != Stage.Removed || _pendingJoins > 0))
                 return;
-            if (_abandonment == abandonment)
-                _abandonment = null;
+            if (_abandonedRequest == abandonedRequest)
+                _abandonedRequest = null;
         }
 
         await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        abandonment.TrySetResult();
+        abandonedRequest.TrySetResult();
     }
 
-    private sealed class Abandonment : TaskCompletionSource
+    private sealed class AbandonedRequest : TaskCompletionSource
     {
         public Task LastLeave { get; set; } = Task.CompletedTask;
 

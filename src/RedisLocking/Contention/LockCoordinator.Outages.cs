@@ -14,72 +14,72 @@ internal partial class LockCoordinator
     /// <summary>Gets the failure to report to a caller that times out during the current Redis outage, or null if there's none.</summary>
     public StoreFailure? Failure => _outage?.Failure;
 
-    public void HandleAskFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
+    public void HandlePollFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
     {
         Step step;
         lock (_stripe.Gate)
         {
             if (joins)
-                _openJoins--;
-            if (_hold?.Id == id)
+                _pendingJoins--;
+            if (_entry?.Id == id)
                 return;
 
             // A join that Redis rejected during a restart hold-off has still added its queue entry, and the leave call might have overtaken it.
             var mayBeLate = joins && failure.MayHaveRun;
-            if (IsAsking_NeedsGate(id))
-                step = RepeatAsk_NeedsGate(failure, mayBeLate, deadline);
+            if (IsWaitingWithId_NeedsGate(id))
+                step = RetryPoll_NeedsGate(failure, mayBeLate, deadline);
             else if (mayBeLate)
                 step = Step.Sweep(id);
-            else if (joins && failure.IsLasting)
+            else if (joins && failure.IsPermanent)
                 step = Step.Leave(id);
             else
-                step = Step.Nothing;
+                step = Step.None;
         }
 
-        Do(step);
+        Execute(step);
     }
 
-    private Step RepeatAsk_NeedsGate(StoreFailure failure, bool mayBeLate, TimeSpan deadline)
+    private Step RetryPoll_NeedsGate(StoreFailure failure, bool mayBeLate, TimeSpan deadline)
     {
-        _place!.JoinMayBeLate |= mayBeLate;
-        var isFirstLostReply = _outage is null && failure is { MayHaveRun: true, IsLasting: false };
-        if (!isFirstLostReply || Now >= deadline - ScriptRunner.TooShort)
-            return WaitOut_NeedsGate(failure);
+        _queueEntry!.JoinMayBeLate |= mayBeLate;
+        var isFirstLostReply = _outage is null && failure is { MayHaveRun: true, IsPermanent: false };
+        if (!isFirstLostReply || Now >= deadline - ScriptRunner.MinAttemptTime)
+            return HandleOutage_NeedsGate(failure);
 
         // Retry immediately, so that a single dropped connection doesn't fail any caller.
         _outage = new Outage(Now, Failure: null);
-        return Step.Ask(_id, joins: false, deadline);
+        return Step.Poll(_id, joins: false, deadline);
     }
 
     /// <summary>Handles an attempt that failed or whose result can't be used. If the call might have run, the ID might hold the lock.</summary>
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
-        _hold = null;
-        if (WaitsOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.AsksOnce))
+        _entry = null;
+        if (CanWaitOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.IsLastAttempt))
         {
-            TakePlace_NeedsGate(inFront: false).JoinMayBeLate = failure.MayHaveRun;
-            return WaitOut_NeedsGate(failure);
+            CreateQueueEntry_NeedsGate(inFront: false).JoinMayBeLate = failure.MayHaveRun;
+            return HandleOutage_NeedsGate(failure);
         }
 
-        Forget_NeedsGate();
-        return FailWaiters_NeedsGate(failure, failure.MayHaveRun ? Step.Sweep(_id) : Step.Nothing);
+        Retire_NeedsGate();
+        return FailWaiters_NeedsGate(failure, failure.MayHaveRun ? Step.Sweep(_id) : Step.None);
     }
 
     private Step FailLateGrant_NeedsGate() => FailAttempt_NeedsGate(
-        new StoreFailure($"the reply took longer than the TTL of {FirstTtl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
+        new StoreFailure($"the reply took longer than the TTL of {InitialTtl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
 
-    private Step WaitOut_NeedsGate(StoreFailure failure)
+    private Step HandleOutage_NeedsGate(StoreFailure failure)
     {
-        if (!WaitsOut_NeedsGate(failure))
+        if (!CanWaitOut_NeedsGate(failure))
             return FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
 
         _outage = new Outage(_outage?.Since ?? Now, failure);
-        _place!.AskLater(Now);
+        _queueEntry!.ScheduleRetry(Now);
         var failed = TakeOverdue_NeedsGate(failure);
-        return LeaveIfUnused_NeedsGate() with { Ended = failed, Failure = failure };
+        return LeaveIfUnused_NeedsGate() with { RejectedWaiters = failed, Failure = failure };
     }
 
-    protected bool WaitsOut_NeedsGate(StoreFailure failure) => _kind.WaitsOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
+    protected bool CanWaitOut_NeedsGate(StoreFailure failure) => _kind.CanWaitOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
 
     /// <param name="Since">
     /// The time at which the first call failed. The send time isn't used, because this process might have been paused since then.

@@ -10,60 +10,60 @@ namespace RedisLocking.Contention;
 internal partial class LockCoordinator
 {
     /// <summary>Passes a released entry to the next local waiter. Returns false if it must be released in Redis instead.</summary>
-    protected virtual bool TryPass_NeedsGate(Hold hold, TimeSpan now, out Step step)
+    protected virtual bool TryPass_NeedsGate(LockEntry entry, TimeSpan now, out Step step)
     {
-        step = Step.Nothing;
-        if (!CanPass_NeedsGate(hold, now))
+        step = Step.None;
+        if (!CanPass_NeedsGate(entry, now))
             return false;
 
         _turn.OnReleased(now);
 
         // Expire the budget, so that the entry's TTL is reset before the next holder starts.
-        if (hold.IsShortAt(now))
+        if (entry.NeedsExtensionAt(now))
             _turn.EndBudget();
 
-        if (IsReadyToPass_NeedsGate(hold))
+        if (IsReadyToPass_NeedsGate(entry))
         {
-            step = GiveToNext_NeedsGate(hold, LockResults.Local, now);
+            step = GiveToNext_NeedsGate(entry, LockResults.Local, now);
             return true;
         }
 
         // A request that is already in flight might be too old to confirm this release, so an unconfirmed release sends its own.
-        MoveTo_NeedsGate(Stage.ToppingUp);
-        if (!_turn.IsReleaseConfirmed || !hold.Tokens.AreExpected)
-            step = Step.FetchTokens(hold, ExpectTokens_NeedsGate(hold));
+        MoveTo_NeedsGate(Stage.FetchingTokens);
+        if (!_turn.IsReleaseConfirmed || !entry.Tokens.HasPendingRequest)
+            step = Step.FetchTokens(entry, BeginTokenRequest_NeedsGate(entry));
         return true;
     }
 
     /// <summary>Returns whether a released entry can pass to the next waiter without another reply from Redis.</summary>
-    private bool IsReadyToPass_NeedsGate(Hold hold) => _turn.IsReleaseConfirmed && hold.Tokens.Left > 0;
+    private bool IsReadyToPass_NeedsGate(LockEntry entry) => _turn.IsReleaseConfirmed && entry.Tokens.Remaining > 0;
 
     /// <summary>
     /// Returns whether the entry can pass to the next local waiter. That waiter must have the same lease settings. If another process is
     /// waiting, the budget or the turn must still be running.
     /// </summary>
-    private bool CanPass_NeedsGate(Hold hold, TimeSpan now)
+    private bool CanPass_NeedsGate(LockEntry entry, TimeSpan now)
     {
         if (_stage != Stage.Held || Waiters.First is not { } next)
             return false;
 
-        var isUsable = hold.HasTermsOf(next.Terms) && !hold.IsOverAt(now) && !hold.IsPinned;
+        var isUsable = entry.HasTerms(next.Terms) && !entry.IsOverAt(now) && !entry.IsPinned;
         return isUsable && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || _turn.MayPassAt(now));
     }
 
     /// <summary>Gives an entry that has a fencing token left to the first waiter, or releases it in Redis if that waiter can't use it.</summary>
-    private Step GiveToNext_NeedsGate(Hold hold, string? how, TimeSpan now)
+    private Step GiveToNext_NeedsGate(LockEntry entry, string? handoffKind, TimeSpan now)
     {
-        if (Waiters.First is not { } next || !hold.HasTermsOf(next.Terms))
-            return GiveBack_NeedsGate(hold);
+        if (Waiters.First is not { } next || !entry.HasTerms(next.Terms))
+            return ReleaseUnused_NeedsGate(entry);
 
         Waiters.Remove(next);
-        var step = Give_NeedsGate(hold, next, hold.Tokens.Take(), how, now);
+        var step = Give_NeedsGate(entry, next, entry.Tokens.Take(), handoffKind, now);
 
         // If hold times are short, fetch the tokens for the next callers while the first one holds the lock.
-        var needsFetch = _turn.NeedsAnswerAt(now) || (how != LockResults.Local && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0);
-        if (needsFetch && Waiters.Count > 0 && !hold.Tokens.AreExpected && !hold.IsPinned)
-            return step with { Tokens = ExpectTokens_NeedsGate(hold) };
+        var needsFetch = _turn.NeedsReplyAt(now) || (handoffKind != LockResults.Local && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0);
+        if (needsFetch && Waiters.Count > 0 && !entry.Tokens.HasPendingRequest && !entry.IsPinned)
+            return step with { Tokens = BeginTokenRequest_NeedsGate(entry) };
         return step;
     }
 }

@@ -23,13 +23,13 @@ namespace RedisLocking.Contention;
 /// <para>
 /// <see cref="Stage.Acknowledging"/> is part of the call that acquired the lock. Callers that join or time out in the meantime share its outcome, and
 /// canceled callers leave. If the entry's TTL expires before the acknowledgment, the attempt fails. After a failed attempt, callers that have time
-/// left continue in <see cref="Stage.Asking"/>.
+/// left continue in <see cref="Stage.Waiting"/>.
 /// </para>
 /// </remarks>
 internal partial class LockCoordinator
 {
     // Tests turn on this switch, so that the assertions run against the shipped build. If it's off, the JIT compiler removes them.
-    private static readonly bool Asserts = AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn;
+    private static readonly bool AssertsEnabled = AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn;
 
     private Stage _stage = Stage.Attempting;
     private WaiterList _waiters;
@@ -40,7 +40,7 @@ internal partial class LockCoordinator
         Attempting,
 
         /// <summary>The coordinator is joining the queue in Redis or waiting in it, or it's polling during an outage.</summary>
-        Asking,
+        Waiting,
 
         /// <summary>Redis has granted the lock, and the coordinator is waiting for replicas to acknowledge that.</summary>
         Acknowledging,
@@ -49,13 +49,13 @@ internal partial class LockCoordinator
         Held,
 
         /// <summary>No lease has the lock entry, and the next waiter needs a fencing token or a confirmation from Redis.</summary>
-        ToppingUp,
+        FetchingTokens,
 
         /// <summary>The lock entry is being released in Redis.</summary>
         Releasing,
 
         /// <summary>The final stage, in which the coordinator is no longer in the lock table.</summary>
-        Gone,
+        Removed,
     }
 
     protected Stage CurrentStage => _stage;
@@ -69,13 +69,13 @@ internal partial class LockCoordinator
         }
     }
 
-    private static bool IsLegal(Stage from, Stage to) => (from, to) switch
+    private static bool IsValidTransition(Stage from, Stage to) => (from, to) switch
     {
-        (Stage.Gone, _) => false,
-        (_, Stage.Asking or Stage.Gone) => true,
-        (_, Stage.Attempting) => from is not (Stage.Asking or Stage.Acknowledging),
-        (_, Stage.Acknowledging) => from is Stage.Attempting or Stage.Asking,
-        (_, Stage.ToppingUp) => from is Stage.Held,
+        (Stage.Removed, _) => false,
+        (_, Stage.Waiting or Stage.Removed) => true,
+        (_, Stage.Attempting) => from is not (Stage.Waiting or Stage.Acknowledging),
+        (_, Stage.Acknowledging) => from is Stage.Attempting or Stage.Waiting,
+        (_, Stage.FetchingTokens) => from is Stage.Held,
         (_, Stage.Held or Stage.Releasing) => from is not Stage.Releasing,
         _ => false,
     };
@@ -83,14 +83,14 @@ internal partial class LockCoordinator
     protected void MoveTo_NeedsGate(Stage next)
     {
         AssertGate();
-        if (Asserts && !IsLegal(_stage, next))
+        if (AssertsEnabled && !IsValidTransition(_stage, next))
             throw new UnreachableException($"The coordinator of lock '{Name}' must not move from {_stage} to {next}.");
         _stage = next;
     }
 
     private void AssertGate(bool isHeld = true)
     {
-        if (Asserts && _stripe.Gate.IsHeldByCurrentThread != isHeld)
+        if (AssertsEnabled && _stripe.Gate.IsHeldByCurrentThread != isHeld)
             throw new UnreachableException(isHeld ? "A transition must run under the gate." : "A step must not run under the gate.");
     }
 }

@@ -15,15 +15,15 @@ internal partial class LockCoordinator
         Step step;
         lock (_stripe.Gate)
             step = FailAttempt_NeedsGate(failure);
-        Do(step);
+        Execute(step);
     }
 
     /// <summary>Queries the outcome of an acquire call whose reply was lost, by using its ID. The acquire call itself is never retried.</summary>
-    private async Task AskAfterAsync(string id, StoreFailure failure)
+    private async Task RecoverLostReplyAsync(string id, StoreFailure failure)
     {
         var sent = Now;
         var deadline = Deadline;
-        var reply = await LostAnswer.FindTokenAsync(
+        var reply = await LostReplyRecovery.FindTokenAsync(
             () => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
         if (!reply.IsHeld)
         {
@@ -33,11 +33,11 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = StartHold_NeedsGate(id, sent, reply.Token, tokens: 1, how: null);
-        Do(step);
+            step = CreateEntry_NeedsGate(id, sent, reply.Token, tokens: 1, handoffKind: null);
+        Execute(step);
     }
 
-    private async Task FetchTokensAsync(Hold hold, int tokens, string[]? otherIds)
+    private async Task FetchTokensAsync(LockEntry entry, int tokens, string[]? otherIds)
     {
         var sent = Now;
         ExtendReply reply = default;
@@ -45,7 +45,7 @@ internal partial class LockCoordinator
         try
         {
             var deadline = sent + _kind.Store.OperationDeadline;
-            reply = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, deadline, otherIds).ConfigureAwait(false);
+            reply = await _kind.Store.ExtendAsync(Keys, entry.Id, entry.Ttl, tokens, deadline, otherIds).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -55,111 +55,111 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = ApplyFetchedTokens_NeedsGate(hold, reply, sent, failure);
-        Do(step);
+            step = ApplyFetchedTokens_NeedsGate(entry, reply, sent, failure);
+        Execute(step);
     }
 
-    private async Task AcknowledgeAsync(Hold hold, string? how)
+    private async Task AcknowledgeAsync(LockEntry entry, string? handoffKind)
     {
         StoreFailure? failure = null;
         try
         {
-            await _kind.Acks!.WaitAsync(Keys.Lock, hold.Id).ConfigureAwait(false);
+            await _kind.Acks!.WaitAsync(Keys.Lock, entry.Id).ConfigureAwait(false);
         }
-        catch (StoreFailure tooFew)
+        catch (StoreFailure error)
         {
-            failure = tooFew;
+            failure = error;
         }
 
         Step step;
         lock (_stripe.Gate)
         {
-            if (hold.IsOver)
+            if (entry.IsOver)
                 step = FailLateGrant_NeedsGate();
             else if (failure is null)
-                step = AcceptGrant_NeedsGate(hold, how);
-            else if (failure.IsLasting)
-                step = FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold));
+                step = AcceptGrant_NeedsGate(entry, handoffKind);
+            else if (failure.IsPermanent)
+                step = FailWaiters_NeedsGate(failure, ReleaseUnused_NeedsGate(entry));
             else
                 step = FailAttempt_NeedsGate(failure);
         }
 
-        Do(step);
+        Execute(step);
     }
 
-    public virtual void Do(Step step)
+    public virtual void Execute(Step step)
     {
         AssertGate(isHeld: false);
         using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
         if (step.Tokens > 0)
-            _ = FetchTokensAsync(step.Hold!, step.Tokens, step.OtherIds);
+            _ = FetchTokensAsync(step.Entry!, step.Tokens, step.OtherIds);
 
         Task? leave = null;
-        switch (step.What)
+        switch (step.Action)
         {
-            case Step.Kind.CountWaiter:
-                Host.Metrics.Arrived(Kind, LockResults.Local, step.InFront);
+            case Step.StepAction.CountWaiter:
+                Host.Metrics.Arrived(Kind, LockResults.Local, step.WaitersAhead);
                 break;
-            case Step.Kind.Attempt:
+            case Step.StepAction.Attempt:
                 Attempt();
                 break;
-            case Step.Kind.Ask:
-                _ = AskAsync(step.Id!, step.Joins, step.Deadline ?? Now + _kind.Store.OperationDeadline);
+            case Step.StepAction.Poll:
+                _ = PollAsync(step.Id!, step.Joins, step.Deadline ?? Now + _kind.Store.OperationDeadline);
                 break;
-            case Step.Kind.Stay:
-                SendStay(step.Id!);
+            case Step.StepAction.KeepAlive:
+                SendKeepAlive(step.Id!);
                 break;
-            case Step.Kind.JoinInBatch:
+            case Step.StepAction.JoinInBatch:
                 SendJoin(step.Id!);
                 break;
-            case Step.Kind.Leave:
+            case Step.StepAction.Leave:
                 leave = _kind.LeaveAsync(Keys, step.Id!);
                 break;
-            case Step.Kind.Sweep:
+            case Step.StepAction.Sweep:
                 _kind.Wake.Remove(step.Id!);
                 _kind.Sweep(Keys, step.Id!);
                 break;
-            case Step.Kind.Acknowledge:
-                _ = AcknowledgeAsync(step.Hold!, step.How);
+            case Step.StepAction.Acknowledge:
+                _ = AcknowledgeAsync(step.Entry!, step.HandoffKind);
                 break;
-            case Step.Kind.Give:
-                if (step.Answer is { } answer)
-                    ConfirmPass(step.Hold!, answer);
-                step.Hold!.GiveTo(step.Lease!);
-                if (step.How is { } how)
-                    Host.Metrics.HandedOff(Kind, how);
-                step.Waiter!.End(LockAttempt.Granted(step.Lease!));
+            case Step.StepAction.Give:
+                if (step.ReleaseResult is { } releaseResult)
+                    ConfirmPass(step.Entry!, releaseResult);
+                step.Entry!.AssignTo(step.Lease!);
+                if (step.HandoffKind is { } handoffKind)
+                    Host.Metrics.HandedOff(Kind, handoffKind);
+                step.Waiter!.Complete(LockAttempt.Granted(step.Lease!));
                 break;
-            case Step.Kind.Release:
-                step.Hold!.End();
-                new ReleaseCall(this, step.Hold, step.Answer).Send(_kind);
+            case Step.StepAction.Release:
+                step.Entry!.End();
+                new ReleaseCall(this, step.Entry, step.ReleaseResult).Send(_kind);
                 break;
         }
 
-        if (_abandonment is { } abandonment)
-            _ = EndIfSettledAsync(abandonment, leave);
+        if (_abandonedRequest is { } abandonedRequest)
+            _ = CompleteIfCleanedUpAsync(abandonedRequest, leave);
 
         // Complete the waits last. If a caller disposes the provider as soon as its wait completes, the provider then waits for the
         // calls that were sent above.
-        if (step.Ended is { } ended)
-            End(ended, step);
+        if (step.RejectedWaiters is { } ended)
+            CompleteWaiters(ended, step);
     }
 
-    private void End(List<Waiter> ended, Step step)
+    private void CompleteWaiters(List<Waiter> ended, Step step)
     {
         if (step.Failure is { } failure)
             Host.Logger.AcquireUnavailable(Keys.Name, failure.Message);
         foreach (var waiter in ended)
         {
-            if (step.Failure is { } why)
-                waiter.Fail(Unavailable(Name, why));
+            if (step.Failure is { } cause)
+                waiter.Fail(CreateUnavailableException(Name, cause));
             else
-                waiter.End(LockAttempt.Conflict(step.ExpiresIn));
+                waiter.Complete(LockAttempt.Conflict(step.ExpiresIn));
         }
     }
 
     /// <summary>Creates the exception that a caller receives for a store failure.</summary>
-    public static LockUnavailableException Unavailable(LockName name, StoreFailure failure) => failure.OfLock is { } rest
-        ? new LockUnavailableException(name, $"Lock '{name}' {rest}.", failure) { IsOtherKind = failure.IsOtherKind }
+    public static LockUnavailableException CreateUnavailableException(LockName name, StoreFailure failure) => failure.LockProblem is { } problem
+        ? new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure) { IsOtherKind = failure.IsOtherKind }
         : new LockUnavailableException(name, $"Lock '{name}' could not be acquired, and it is unknown whether it is free: {failure.Message}.", failure);
 }

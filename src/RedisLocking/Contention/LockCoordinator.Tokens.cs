@@ -8,71 +8,71 @@ namespace RedisLocking.Contention;
 internal partial class LockCoordinator
 {
     // This is only an estimate, so an attempt can read it without the gate. A PermitQueue fetches its own tokens.
-    private ushort TokensWanted()
+    private ushort EstimateTokenCount()
     {
         if (!IsShared)
             return 1;
 
         var expectedWaiters = Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0));
-        return _grants.TokensWanted(expectedWaiters);
+        return _tokenEstimator.Estimate(expectedWaiters);
     }
 
-    private int ExpectTokens_NeedsGate(Hold hold)
+    private int BeginTokenRequest_NeedsGate(LockEntry entry)
     {
         // If the budget expired before the block was used up, hold times are long, and a larger block would be wasted too.
-        var wanted = hold.Tokens.Left > 0 ? Math.Min(TokensWanted(), (2 * hold.Tokens.Used) + 1) : TokensWanted();
+        var wanted = entry.Tokens.Remaining > 0 ? Math.Min(EstimateTokenCount(), (2 * entry.Tokens.Used) + 1) : EstimateTokenCount();
 
         // While a holder is working, it isn't known yet whether the current block is too large, and the reply replaces that block.
         if (_stage == Stage.Held)
-            wanted = Math.Max(wanted, hold.Tokens.Left);
-        hold.Tokens.Expect(wanted);
+            wanted = Math.Max(wanted, entry.Tokens.Remaining);
+        entry.Tokens.OnRequestSent(wanted);
         return wanted;
     }
 
-    protected virtual Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
+    protected virtual Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
-        hold.Tokens.OnRequestCompleted();
+        entry.Tokens.OnRequestCompleted();
 
         // The entry was released or lost while the request was in flight. The request can't recreate its ID, so no sweep is needed. The holder's
         // release removes the ID, and EndTurn does so if the entry is between two leases.
-        if (_hold != hold)
-            return Step.Nothing;
+        if (_entry != entry)
+            return Step.None;
 
         var now = Now;
-        RecordExtension_NeedsGate(hold, reply, sent, now);
-        if (_stage != Stage.ToppingUp)
-            return Step.Nothing;
+        RecordExtension_NeedsGate(entry, reply, sent, now);
+        if (_stage != Stage.FetchingTokens)
+            return Step.None;
 
         // The reply might be older than the TTL, for example if this process was paused.
-        var isHeld = reply.IsHeld && !hold.IsOverAt(now);
+        var isHeld = reply.IsHeld && !entry.IsOverAt(now);
         var mayPass = isHeld && (!_othersWait || _turn.MayPassAt(now));
-        var isReady = IsReadyToPass_NeedsGate(hold);
-        if (mayPass && !isReady && hold.Tokens.AreExpected)
-            return Step.Nothing; // Wait for the reply to the other pending request.
+        var isReady = IsReadyToPass_NeedsGate(entry);
+        if (mayPass && !isReady && entry.Tokens.HasPendingRequest)
+            return Step.None; // Wait for the reply to the other pending request.
 
-        var step = mayPass && isReady ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+        var step = mayPass && isReady ? GiveToNext_NeedsGate(entry, LockResults.Local, now) : BeginRelease_NeedsGate(entry, releaseResult: null);
 
         // If the entry is lost, the lock might be free, so let the next attempt decide the outcome for the waiters that have timed out.
         if (!isHeld && failure is null)
             return step;
-        return Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure), failure);
+        return Reject_NeedsGate(step, TakeOverdue_NeedsGate(failure), failure);
     }
 
-    private void RecordExtension_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, TimeSpan now)
+    private void RecordExtension_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, TimeSpan now)
     {
         _othersWait = reply.OthersWait;
-        hold.IsContended |= reply.OthersWait;
+        entry.IsContended |= reply.OthersWait;
         if (!reply.IsHeld)
         {
             _turn.End();
             return;
         }
 
-        hold.Extended(sent);
+        entry.OnExtended(sent);
         _turn.Confirm(_kind, reply.OthersWait, Waiters.Count, sent, now);
 
         // Redis can run overlapping requests in any order. Using only the last reply of such a group keeps the tokens increasing.
-        if (!hold.Tokens.AreExpected)
-            hold.Tokens = new HoldTokens(reply.Token, reply.Count);
+        if (!entry.Tokens.HasPendingRequest)
+            entry.Tokens = new ReservedTokens(reply.Token, reply.Count);
     }
 }

@@ -34,13 +34,13 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private readonly LockTable.Stripe _stripe;
     private LeaseTerms _terms;
     private string _id;
-    private TimeSpan _sent;
-    private ushort _reserved;
-    private Hold? _hold;
-    private TokenEstimator _grants;
+    private TimeSpan _sentAt;
+    private ushort _reservedTokens;
+    private LockEntry? _entry;
+    private TokenEstimator _tokenEstimator;
 
     /// <summary>The time at which another holder's lease expires, as last reported by Redis.</summary>
-    private TimeSpan _holderUntil;
+    private TimeSpan _holderExpiresAt;
 
     private Turn _turn;
     private bool _othersWait;
@@ -60,9 +60,9 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public override string Id => _id;
 
     /// <summary>Gets the lease ID, followed by a question mark if <c>acquire.lua</c> should add it to the queue when the lock is held.</summary>
-    public override string Argument => _place is null ? _id : _id + "?";
+    public override string Argument => _queueEntry is null ? _id : _id + "?";
 
-    public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_terms.Ttl), _reserved);
+    public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_terms.Ttl), _reservedTokens);
 
     public LockName Name => Keys.Name;
 
@@ -73,7 +73,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public string Kind => Keys.IsMeasured ? _kind.Name : LockKinds.Unmeasured;
 
-    public Hold? Session => _kind.Session;
+    public LockEntry? Session => _kind.Session;
 
     public ICallQueue Renewals => _kind.Store.Renewals;
 
@@ -94,18 +94,18 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     protected virtual bool HadBlockedCaller => _hadBlockedCaller;
 
     /// <summary>Gets whether a call is in progress whose reply will reveal the state of the lock.</summary>
-    private bool IsUnanswered =>
-        _stage is Stage.Attempting or Stage.Acknowledging or Stage.ToppingUp or Stage.Releasing || _place is { IsUnanswered: true };
+    private bool HasPendingCall =>
+        _stage is Stage.Attempting or Stage.Acknowledging or Stage.FetchingTokens or Stage.Releasing || _queueEntry is { HasPendingCall: true };
 
     /// <summary>Returns whether the lock is known to be held, so that a caller that doesn't wait can fail without a call to Redis.</summary>
-    public bool IsTaken_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
+    public bool IsKnownToBeHeld_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
     {
         AssertGate();
         expiresIn = HolderExpiresIn_NeedsGate(now);
         return _stage switch
         {
-            Stage.Held => _hold is { IsOver: false },
-            Stage.Asking or Stage.ToppingUp => _outage is null,
+            Stage.Held => _entry is { IsOver: false },
+            Stage.Waiting or Stage.FetchingTokens => _outage is null,
             _ => false,
         };
     }
@@ -117,27 +117,27 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public void ThrowIfNotFor(LockKind kind)
     {
         if (!IsFor(kind))
-            throw MixedKinds.Exception(Name, _kind.Description, kind.Description);
+            throw MixedKinds.CreateException(Name, _kind.Description, kind.Description);
     }
 
     /// <summary>Adds a waiter.</summary>
-    public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool asksOnce)
+    public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool isLastAttempt)
     {
-        waiter.Enter_NeedsGate(this, terms, asksOnce);
+        waiter.Enter_NeedsGate(this, terms, isLastAttempt);
         _hadBlockedCaller |= BlockedThread.Current is not null;
-        _abandonment?.HasNewCaller = true;
-        var step = _stage != Stage.Attempting || Waiters.Count > 0 ? Step.CountWaiter(Waiters.Count) : Step.Nothing;
+        _abandonedRequest?.HasNewCaller = true;
+        var step = _stage != Stage.Attempting || Waiters.Count > 0 ? Step.CountWaiter(Waiters.Count) : Step.None;
         Waiters.Add(waiter);
         return step;
     }
 
     /// <summary>Returns the first step of a new coordinator, after its first waiter has joined.</summary>
-    public Step Begin_NeedsGate() => IsShared || Waiters.First!.AsksOnce ? Step.Attempt() : JoinQueue_NeedsGate();
+    public Step Start_NeedsGate() => IsShared || Waiters.First!.IsLastAttempt ? Step.Attempt() : JoinQueue_NeedsGate();
 
     private void Attempt()
     {
-        _sent = Now;
-        _reserved = TokensWanted();
+        _sentAt = Now;
+        _reservedTokens = EstimateTokenCount();
         var first = FirstAttempt;
         FirstAttempt = null;
         if (first is null)
@@ -149,11 +149,11 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent.
     public override void OnSending(TimeSpan now)
     {
-        _sent = now;
+        _sentAt = now;
         if (IsShared)
             return;
         lock (_stripe.Gate)
-            _place?.OnSent(now);
+            _queueEntry?.OnSent(now);
     }
 
     public override void ChangeId()
@@ -162,13 +162,13 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             _id = _kind.NextId(_terms.Owner);
     }
 
-    public override void OnFewerTokens(int tokens) => _reserved = (ushort)tokens;
+    public override void OnFewerTokens(int tokens) => _reservedTokens = (ushort)tokens;
 
-    protected override void OnReply(AskReply reply)
+    protected override void OnReply(AcquireReply reply)
     {
         if (_stage != Stage.Attempting)
         {
-            HandleAskReply(_id, joins: true, _sent, reply);
+            HandlePollReply(_id, joins: true, _sentAt, reply);
             return;
         }
 
@@ -177,20 +177,20 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Step step;
         lock (_stripe.Gate)
         {
-            step = reply.Result == AskResult.Granted
-                ? StartHold_NeedsGate(_id, _sent, reply.Number, _reserved, how: null)
+            step = reply.Status == AcquireStatus.Granted
+                ? CreateEntry_NeedsGate(_id, _sentAt, reply.Number, _reservedTokens, handoffKind: null)
                 : HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(reply.Number));
         }
 
-        Do(step);
+        Execute(step);
     }
 
     public override void OnFailure(StoreFailure failure)
     {
         if (_stage != Stage.Attempting)
-            HandleAskFailure(_id, joins: true, failure, Deadline);
-        else if (failure.MayHaveRun && _kind.Store.KeepsUnansweredGrants)
-            _ = AskAfterAsync(_id, failure);
+            HandlePollFailure(_id, joins: true, failure, Deadline);
+        else if (failure.MayHaveRun && _kind.Store.CanRecoverLostReplies)
+            _ = RecoverLostReplyAsync(_id, failure);
         else
             FailAttempt(failure);
     }
@@ -203,34 +203,34 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             if (!waiter.IsIn_NeedsGate(this))
                 return;
 
-            if (Failure is null && NeedsAnswer_NeedsGate(out step))
+            if (Failure is null && NeedsReply_NeedsGate(out step))
             {
-                waiter.AsksOnce = true;
+                waiter.IsLastAttempt = true;
             }
             else
             {
                 Waiters.Remove(waiter);
-                step = Refuse_NeedsGate(LeaveIfUnused_NeedsGate(), [waiter], Failure);
+                step = Reject_NeedsGate(LeaveIfUnused_NeedsGate(), [waiter], Failure);
             }
         }
 
-        Do(step);
+        Execute(step);
     }
 
     /// <summary>Returns whether a waiter that times out now must wait for the next reply to determine its outcome.</summary>
-    /// <param name="ask">The step that requests that reply. It does nothing if a call is already in progress.</param>
-    public bool NeedsAnswer_NeedsGate(out Step ask)
+    /// <param name="poll">The step that requests that reply. It does nothing if a call is already in progress.</param>
+    public bool NeedsReply_NeedsGate(out Step poll)
     {
         // While a call is in progress, it's unknown whether the lock is held. A conflict must not be based on an old reply either, because Redis
         // might have become unavailable or lost the lock since then.
-        var needsAnswer = IsUnanswered || (_place is { } place && place.IsOutdatedAt(Now));
-        ask = needsAnswer ? AskUnlessUnanswered_NeedsGate() : Step.Nothing;
-        return needsAnswer;
+        var needsReply = HasPendingCall || (_queueEntry is { } queueEntry && queueEntry.IsOutdatedAt(Now));
+        poll = needsReply ? EnsurePendingCall_NeedsGate() : Step.None;
+        return needsReply;
     }
 
     /// <summary>Adds waiters to a step, which completes them with <paramref name="failure"/>, or with a conflict if it's null.</summary>
-    public Step Refuse_NeedsGate(Step step, List<Waiter>? ended, StoreFailure? failure) =>
-        step with { Ended = ended, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+    public Step Reject_NeedsGate(Step step, List<Waiter>? ended, StoreFailure? failure) =>
+        step with { RejectedWaiters = ended, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
     {
@@ -244,7 +244,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Step step;
         lock (_stripe.Gate)
             step = FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
-        Do(step);
+        Execute(step);
     }
 
     /// <summary>Removes a waiter, or returns false if it isn't in this queue. The calling code must then complete the wait.</summary>
@@ -259,30 +259,30 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             step = LeaveIfUnused_NeedsGate();
         }
 
-        Do(step);
+        Execute(step);
         return true;
     }
 
     private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now)
     {
-        var expiresAt = _hold?.Until ?? _holderUntil;
+        var expiresAt = _entry?.ExpiresAt ?? _holderExpiresAt;
         return expiresAt > now ? expiresAt - now : null;
     }
 
-    private Step HandleConflict_NeedsGate(TimeSpan holderUntil)
+    private Step HandleConflict_NeedsGate(TimeSpan holderExpiresAt)
     {
         _outage = null;
-        _holderUntil = holderUntil;
-        var refused = TakeOverdue_NeedsGate(failure: null);
-        var next = Waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate();
-        return Refuse_NeedsGate(next, refused, failure: null);
+        _holderExpiresAt = holderExpiresAt;
+        var rejected = TakeOverdue_NeedsGate(failure: null);
+        var next = Waiters.Count > 0 ? JoinQueue_NeedsGate() : Retire_NeedsGate();
+        return Reject_NeedsGate(next, rejected, failure: null);
     }
 
-    private Step ContinueOrForget_NeedsGate()
+    private Step ContinueOrRetire_NeedsGate()
     {
         if (Waiters.First is not { } next)
-            return Forget_NeedsGate();
-        if (!next.AsksOnce)
+            return Retire_NeedsGate();
+        if (!next.IsLastAttempt)
             return JoinQueue_NeedsGate();
 
         MoveTo_NeedsGate(Stage.Attempting);
@@ -291,18 +291,18 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return Step.Attempt();
     }
 
-    private Step Forget_NeedsGate()
+    private Step Retire_NeedsGate()
     {
-        MoveTo_NeedsGate(Stage.Gone);
-        DropPlace_NeedsGate();
+        MoveTo_NeedsGate(Stage.Removed);
+        DropQueueEntry_NeedsGate();
         _stripe.Remove_NeedsGate(this);
-        return Step.Nothing;
+        return Step.None;
     }
 
-    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { Ended = TakeFailed_NeedsGate(failure), Failure = failure };
+    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { RejectedWaiters = TakeFailed_NeedsGate(failure), Failure = failure };
 
     /// <summary>Removes and returns the waiters that don't wait for another call. Called when a call has completed or failed.</summary>
-    protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(static waiter => waiter.AsksOnce);
+    protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(static waiter => waiter.IsLastAttempt);
 
     /// <summary>Removes and returns the waiters that receive <paramref name="failure"/>. Called when the coordinator can't continue.</summary>
     protected virtual List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) => Waiters.RemoveAll(static _ => true);

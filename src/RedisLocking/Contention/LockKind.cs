@@ -44,19 +44,19 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>
     /// Gets the maximum number of local waiters that have a queue entry in Redis. More entries would give this process multiple consecutive turns.
     /// </summary>
-    public virtual int MostPlaces => Permits;
+    public virtual int MaxQueueEntries => Permits;
 
     /// <summary>Gets whether two leases on the same lock can exclude each other. If so, a holder must not wait for that lock again.</summary>
     public virtual bool ExcludesItself => true;
 
     /// <summary>Gets whether a holder can hold the lock concurrently with others, which is true for readers and semaphores.</summary>
-    public virtual bool HasSeveralHolders => !ExcludesItself;
+    public virtual bool AllowsMultipleHolders => !ExcludesItself;
 
     /// <summary>Gets the mode of its leases. A semaphore uses <see cref="LockMode.Exclusive"/>.</summary>
     public virtual LockMode Mode => LockMode.Exclusive;
 
     /// <summary>Gets whether an unlimited number of callers can hold the lock concurrently.</summary>
-    public bool IsReader => HasSeveralHolders && ExcludesItself;
+    public bool IsReader => AllowsMultipleHolders && ExcludesItself;
 
     /// <summary>Gets the number of permits of a semaphore, or 1 for other lock types.</summary>
     public virtual int Permits => 1;
@@ -71,13 +71,13 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// Gets whether an unused acquisition is undone with the leave script instead of a release. This is true for an upgrade,
     /// because the read lease remains valid.
     /// </summary>
-    public virtual bool IsLeftUnlessTaken => false;
+    public virtual bool LeavesIfUnused => false;
 
     /// <summary>Gets whether a free lock can be acquired as a detached lease in a single call.</summary>
-    public virtual bool GrantsToHandles => false;
+    public virtual bool CanAcquireDetached => false;
 
-    /// <inheritdoc cref="IHoldOwner.Session"/>
-    public virtual Hold? Session => null;
+    /// <inheritdoc cref="ILockEntryOwner.Session"/>
+    public virtual LockEntry? Session => null;
 
     /// <summary>Gets the component that waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</summary>
     public ReplicaAcks? Acks => services.Acks;
@@ -94,21 +94,21 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// </summary>
     /// <param name="failure">The failure.</param>
     /// <param name="outage">The time since the first call failed.</param>
-    public bool WaitsOut(StoreFailure failure, TimeSpan outage) => !failure.IsLasting && store.WasReached && outage < services.MaxOutage;
+    public bool CanWaitOut(StoreFailure failure, TimeSpan outage) => !failure.IsPermanent && store.WasConnected && outage < services.MaxOutage;
 
     public string NextId(string? owner) => services.Ids.Next(idSuffix, owner);
 
-    public virtual RedisLease NewLease(Hold hold, FencingToken token, int pass) => new(hold, token, pass);
+    public virtual RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new(entry, token, pass);
 
     /// <inheritdoc cref="ILocalQueue.OnLongWait"/>
-    public void OnLongWait(Waiter waiter, ExecutionContext flow) => Deadlocks?.Add(waiter, FlowLeases.Of(Host.Rules, flow));
+    public void OnLongWait(Waiter waiter, ExecutionContext flow) => Deadlocks?.Add(waiter, FlowLeases.GetHeld(Host.Rules, flow));
 
     /// <summary>Completes the wait of a deadlock victim that has been removed from its queue.</summary>
-    public void EndVictim(Waiter waiter, LockDeadlockException deadlock)
+    public void FailVictim(Waiter waiter, LockDeadlockException deadlock)
     {
         Host.Metrics.VictimEnded(name);
         Host.Logger.Deadlocked(waiter.Queue.Name, deadlock.Message);
-        waiter.EndAsVictim(deadlock);
+        waiter.CompleteAsVictim(deadlock);
     }
 
     /// <summary>Called when another provider uses a different number of permits.</summary>
@@ -116,22 +116,22 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     {
     }
 
-    /// <inheritdoc cref="IHoldOwner.PinAsync"/>
+    /// <inheritdoc cref="ILockEntryOwner.PinAsync"/>
     public virtual Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
         throw new InvalidOperationException($"The lease of a {name} cannot be pinned.");
 
-    /// <inheritdoc cref="IHoldOwner.PinnedBy"/>
-    public virtual Condition? PinnedBy(LockKeys keys, string leaseId) => null;
+    /// <inheritdoc cref="ILockEntryOwner.GetPinCondition"/>
+    public virtual Condition? GetPinCondition(LockKeys keys, string leaseId) => null;
 
     /// <summary>Converts a lock entry to a detached lease.</summary>
-    public abstract Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl);
+    public abstract Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl);
 
     /// <summary>Returns when the MinHold of a lease elapses, or null if the lease has none or it's known to have elapsed.</summary>
     public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease) =>
-        lease.MinHoldFrom + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
+        lease.MinHoldStartedAt + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
 
     /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
-    public Task<bool> ReleaseAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
+    public Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
 
     /// <summary>Removes an ID that has no holder in this process from Redis, regardless of the outcome of the call that sent it.</summary>
     public void Sweep(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);

@@ -3,7 +3,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Contention;
 
 /// <summary>Contains the scripts for a family of lock types. All families use the same KEYS and ARGV, except that <c>acquire</c> can omit some.</summary>
-/// <param name="AcquireArguments">
+/// <param name="AcquireArgumentCount">
 /// The number of common arguments that <paramref name="Acquire"/> takes, from this list: TTL, token count, handoff window, channel prefix, provider
 /// start time and queue TTL.
 /// </param>
@@ -11,10 +11,10 @@ namespace RedisLocking.Contention;
 /// <param name="Release">Releases a batch of leases.</param>
 /// <param name="Renew">Renews a batch of leases.</param>
 /// <param name="Extend">Checks whether an ID holds the lock. If so, renews the TTL and reserves more tokens.</param>
-/// <param name="Ask">Joins the queue, or polls the state of an ID that has already joined.</param>
-/// <param name="Stay">Keeps a batch of queue entries alive.</param>
+/// <param name="Poll">Joins the queue, or polls the state of an ID that has already joined.</param>
+/// <param name="KeepAlive">Keeps a batch of queue entries alive.</param>
 /// <param name="Leave">Removes an ID from the lock and its queue, regardless of its state.</param>
-/// <param name="LeaveAt">Releases a lease, but leaves the lock held for the rest of its MinHold.</param>
+/// <param name="ReleaseWithMinHold">Releases a lease, but leaves the lock held for the rest of its MinHold.</param>
 /// <param name="Detach">Converts a lease to a detached lease.</param>
 /// <param name="Check">Returns the remaining TTL of a lease.</param>
 /// <param name="Force">Force-releases the lock.</param>
@@ -23,15 +23,15 @@ namespace RedisLocking.Contention;
 /// leader's value.
 /// </param>
 internal sealed record LockScripts(
-    int AcquireArguments,
+    int AcquireArgumentCount,
     RedisScript Acquire,
     RedisScript Release,
     RedisScript Renew,
     RedisScript Extend,
-    RedisScript Ask,
-    RedisScript Stay,
+    RedisScript Poll,
+    RedisScript KeepAlive,
     RedisScript Leave,
-    RedisScript LeaveAt,
+    RedisScript ReleaseWithMinHold,
     RedisScript Detach,
     RedisScript Check,
     RedisScript Force,

@@ -11,10 +11,10 @@ internal sealed class LockStore : ILockStore
 {
     private readonly ScriptRunner _runner;
     private readonly LockScripts _scripts;
-    private readonly RedisValue _claim = LeaseClock.Milliseconds(WaitTimes.Claim);
+    private readonly RedisValue _handoffWindow = LeaseClock.Milliseconds(WaitTimes.HandoffWindow);
     private readonly RedisValue _queueTtl = LeaseClock.Milliseconds(WaitTimes.QueueTtl);
     private readonly RedisValue _channels;
-    private readonly RedisValue _since;
+    private readonly RedisValue _providerStartedAt;
     private readonly RedisKey[] _session;
 
     /// <param name="scripts">The scripts of the family.</param>
@@ -29,33 +29,33 @@ internal sealed class LockStore : ILockStore
         _runner = runner;
         _scripts = scripts;
         _channels = runner.Keys.WakeChannels;
-        _since = host.StartedAt.ToUnixTimeMilliseconds();
+        _providerStartedAt = host.StartedAt.ToUnixTimeMilliseconds();
         _session = session is { } key ? [key] : [];
         OperationDeadline = operationDeadline;
 
-        var takesQueue = scripts.AcquireArguments > 2;
-        var acquire = new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: takesQueue, scripts.AcquireArguments, FillAcquire)
+        var takesQueue = scripts.AcquireArgumentCount > 2;
+        var acquire = new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: takesQueue, scripts.AcquireArgumentCount, FillAcquire)
         {
             Session = session,
         };
         var release = new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
-        var stay = new BatchedScript(scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, FillStay, InBackground: true)
+        var keepAlive = new BatchedScript(scripts.KeepAlive, TakesToken: true, TakesQueue: true, CommonCount: 2, FillKeepAlive, InBackground: true)
         {
             Session = session,
         };
-        Acquires = Share(acquire);
-        Releases = Share(release);
-        Renewals = Share(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader));
-        Stays = Share(stay);
+        Acquires = CreateQueue(acquire);
+        Releases = CreateQueue(release);
+        Renewals = CreateQueue(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader));
+        KeepAlives = CreateQueue(keepAlive);
 
-        BatchingQueue Share(BatchedScript shared) => new(shared, runner, host.Wheel, host.Metrics, operationDeadline);
+        BatchingQueue CreateQueue(BatchedScript script) => new(script, runner, host.Wheel, host.Metrics, operationDeadline);
     }
 
     public TimeSpan OperationDeadline { get; }
 
-    public bool WasReached => _runner.Connection.WasConnected;
+    public bool WasConnected => _runner.Connection.WasConnected;
 
-    public bool KeepsUnansweredGrants => !_runner.Identity.IsReadOutside;
+    public bool CanRecoverLostReplies => !_runner.Identity.IsReadByClient;
 
     /// <summary>Gets the prefix of all wake channel names.</summary>
     public RedisValue Channels => _channels;
@@ -66,12 +66,12 @@ internal sealed class LockStore : ILockStore
 
     public ICallQueue Renewals { get; }
 
-    public ICallQueue Stays { get; }
+    public ICallQueue KeepAlives { get; }
 
     /// <summary>Returns the keys of the lock that has the specified main key.</summary>
-    public LockKeys KeysOf(string lockKey) => _runner.Keys.OfKey(lockKey);
+    public LockKeys GetKeys(string lockKey) => _runner.Keys.FromKey(lockKey);
 
-    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
+    public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
         // The script takes 0 to poll, 1 to join at the back, and 2 to join at the front.
         var joinMode = 0;
@@ -79,26 +79,26 @@ internal sealed class LockStore : ILockStore
             joinMode = inFront ? 2 : 1;
 
         var reply = await _runner.RunAsync(
-            _scripts.Ask,
-            cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), .. _session],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens, joinMode, _claim, _channels, _queueTtl, _since],
+            _scripts.Poll,
+            cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), .. _session],
+            [leaseId, LeaseClock.Milliseconds(ttl), tokens, joinMode, _handoffWindow, _channels, _queueTtl, _providerStartedAt],
             deadline).ConfigureAwait(false);
-        return AskReply.From(reply);
+        return AcquireReply.From(reply);
     }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null) =>
         ExtendReply.From(await _runner.RunAsync(
-            _scripts.Extend, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
+            _scripts.Extend, cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
             [leaseId, LeaseClock.Milliseconds(ttl), tokens, .. otherIds ?? []], deadline).ConfigureAwait(false));
 
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
-        (long)await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _claim, _channels]).ConfigureAwait(false) == 1;
+        (long)await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _handoffWindow, _channels]).ConfigureAwait(false) == 1;
 
-    public async Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end)
+    public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
     {
-        var remaining = end.MostLeftAt(_runner.Clock.Now);
-        RedisValue[] arguments = [leaseId, _claim, _channels, LeaseIdText.Released(leaseId), remaining, end.Token];
-        return (long)await RunOnLockAsync(_scripts.LeaveAt, keys, arguments).ConfigureAwait(false) == 1;
+        var remaining = end.GetMaxRemainingMilliseconds(_runner.Clock.Now);
+        RedisValue[] arguments = [leaseId, _handoffWindow, _channels, LeaseIdText.Released(leaseId), remaining, end.Token];
+        return (long)await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments).ConfigureAwait(false) == 1;
     }
 
     /// <summary>
@@ -109,8 +109,8 @@ internal sealed class LockStore : ILockStore
         (long)await RunAsync(
             _scripts.Detach,
             cluster => _scripts.TakesLeader
-                ? [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), keys.Leader]
-                : [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
+                ? [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), keys.Leader]
+                : [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
             [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl), _channels],
             deadline).ConfigureAwait(false);
 
@@ -119,9 +119,9 @@ internal sealed class LockStore : ILockStore
         (long)await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
 
     /// <summary>Force-releases the lock. The header of <c>force.lua</c> describes the reply.</summary>
-    public async Task<RedisResult[]> ForceAsync(LockKeys keys, int mostHolders, string leaseId, long serverDeadline, TimeSpan deadline)
+    public async Task<RedisResult[]> ForceAsync(LockKeys keys, int maxHolders, string leaseId, long serverDeadline, TimeSpan deadline)
     {
-        RedisValue[] arguments = [_claim, _channels, _runner.Keys.ForcedChannel, mostHolders, _runner.Connection.Database, leaseId, serverDeadline];
+        RedisValue[] arguments = [_handoffWindow, _channels, _runner.Keys.ForcedChannel, maxHolders, _runner.Connection.Database, leaseId, serverDeadline];
         return (RedisResult[])(await RunOnLockAsync(_scripts.Force, keys, arguments, deadline).ConfigureAwait(false))!;
     }
 
@@ -131,30 +131,30 @@ internal sealed class LockStore : ILockStore
 
     /// <summary>Runs a script whose keys are the lock, its queue and the fencing token counter.</summary>
     public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
-        RunAsync(script, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)], arguments, deadline);
+        RunAsync(script, cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)], arguments, deadline);
 
-    private RedisKey Counter(LockKeys keys, bool cluster) => _runner.CounterOf(keys.Name, cluster);
+    private RedisKey GetCounterKey(LockKeys keys, bool cluster) => _runner.GetCounterKey(keys.Name, cluster);
 
     private void FillAcquire(BatchedTerms terms, RedisValue[] arguments)
     {
         arguments[0] = terms.Milliseconds;
         arguments[1] = terms.Tokens;
-        if (_scripts.AcquireArguments <= 2)
+        if (_scripts.AcquireArgumentCount <= 2)
             return;
 
-        arguments[2] = _claim;
+        arguments[2] = _handoffWindow;
         arguments[3] = _channels;
-        arguments[4] = _since;
+        arguments[4] = _providerStartedAt;
         arguments[5] = _queueTtl;
     }
 
     private void FillRelease(BatchedTerms terms, RedisValue[] arguments)
     {
-        arguments[0] = _claim;
+        arguments[0] = _handoffWindow;
         arguments[1] = _channels;
     }
 
-    private void FillStay(BatchedTerms terms, RedisValue[] arguments)
+    private void FillKeepAlive(BatchedTerms terms, RedisValue[] arguments)
     {
         arguments[0] = _channels;
         arguments[1] = _queueTtl;

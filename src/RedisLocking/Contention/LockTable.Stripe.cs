@@ -16,18 +16,18 @@ internal sealed partial class LockTable
         public Dictionary<LockName, LockCoordinator> Shared { get; } = [];
 
         /// <summary>Gets the coordinators that each represent a single queue entry or lock entry.</summary>
-        public HashSet<LockCoordinator> Others { get; } = [];
+        public HashSet<LockCoordinator> Unshared { get; } = [];
 
         public Dictionary<PermitQueue.Key, PermitQueue> Queues { get; } = [];
 
-        private bool IsEmpty => Shared.Count == 0 && Others.Count == 0 && Queues.Count == 0;
+        private bool IsEmpty => Shared.Count == 0 && Unshared.Count == 0 && Queues.Count == 0;
 
         public LockCoordinator Add_NeedsGate(LockCoordinator coordinator)
         {
             if (coordinator.IsShared)
                 Shared.Add(coordinator.Name, coordinator);
             else
-                Others.Add(coordinator);
+                Unshared.Add(coordinator);
             return coordinator;
         }
 
@@ -36,33 +36,33 @@ internal sealed partial class LockTable
             if (coordinator.IsShared)
                 Shared.Remove(coordinator.Name);
             else
-                Others.Remove(coordinator);
-            TellIfEmpty_NeedsGate();
+                Unshared.Remove(coordinator);
+            SignalIfEmpty_NeedsGate();
         }
 
         public PermitQueue? FindQueue_NeedsGate(LockKind kind, LockName name) =>
-            Queues.Count == 0 ? null : Queues.GetValueOrDefault(PermitQueue.Key.Of(kind, name));
+            Queues.Count == 0 ? null : Queues.GetValueOrDefault(PermitQueue.Key.Create(kind, name));
 
         /// <summary>Returns the permit queue of a lock, and creates it if it doesn't exist.</summary>
-        public PermitQueue QueueOf_NeedsGate(LockKind kind, LockKeys keys)
+        public PermitQueue GetOrAddQueue_NeedsGate(LockKind kind, LockKeys keys)
         {
-            var key = PermitQueue.Key.Of(kind, keys.Name);
+            var key = PermitQueue.Key.Create(kind, keys.Name);
             return CollectionsMarshal.GetValueRefOrAddDefault(Queues, key, out _) ??= new PermitQueue(this, keys, key);
         }
 
         public void Remove_NeedsGate(PermitQueue.Key queue)
         {
             Queues.Remove(queue);
-            TellIfEmpty_NeedsGate();
+            SignalIfEmpty_NeedsGate();
         }
 
         /// <summary>
         /// Returns a task that completes when the stripe has no coordinators or queues left. Call this method after the last one was added.
         /// </summary>
-        public Task EmptiedAsync_NeedsGate() =>
+        public Task WaitUntilEmptyAsync_NeedsGate() =>
             IsEmpty ? Task.CompletedTask : (_emptied ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-        private void TellIfEmpty_NeedsGate()
+        private void SignalIfEmpty_NeedsGate()
         {
             if (IsEmpty)
                 _emptied?.TrySetResult();

@@ -31,22 +31,22 @@ internal sealed partial class LockTable
         var now = _services.Host.Clock.Now;
         LockCoordinator? coordinator;
         Caller caller;
-        Step begin;
-        var stripe = StripeOf(keys.Name);
+        Step step;
+        var stripe = GetStripe(keys.Name);
         lock (stripe.Gate)
         {
             coordinator = Find_NeedsGate(stripe, kind, keys.Name);
-            if (wait == TimeSpan.Zero && coordinator is not null && coordinator.IsTaken_NeedsGate(now, out var expiresIn))
+            if (wait == TimeSpan.Zero && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(now, out var expiresIn))
                 return LockAttempt.Conflict(expiresIn).ToResult(keys.Name, wait, onConflict);
             caller = new Caller(wait, onConflict, cancellationToken);
-            begin = Join_NeedsGate(stripe, kind, keys, terms, caller, asksOnce: wait == TimeSpan.Zero, ref coordinator);
-            if (begin.What == Step.Kind.Attempt)
+            step = Join_NeedsGate(stripe, kind, keys, terms, caller, isLastAttempt: wait == TimeSpan.Zero, ref coordinator);
+            if (step.Action == Step.StepAction.Attempt)
                 coordinator.FirstAttempt = firstAttempt;
         }
 
         caller.Entry = addToFlow?.Rules.AddEntry(addToFlow, wait);
         caller.Arm(now);
-        coordinator.Do(begin);
+        coordinator.Execute(step);
         return caller.Task;
     }
 
@@ -54,45 +54,45 @@ internal sealed partial class LockTable
     /// Queues a waiter for one of the multiple locks that it needs. The waiter might already have its result when this method returns. Returns a
     /// conflict if the attempt fails without a call to Redis, and otherwise null.
     /// </summary>
-    public LockAttempt? Ask(RedisLock one, bool asksOnce, Waiter waiter)
+    public LockAttempt? Enqueue(RedisLock redisLock, bool isLastAttempt, Waiter waiter)
     {
         LockCoordinator? coordinator;
-        Step begin;
-        var stripe = StripeOf(one.Name);
+        Step step;
+        var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            coordinator = Find_NeedsGate(stripe, one.Kind, one.Name);
-            if (asksOnce && coordinator is not null && coordinator.IsTaken_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
+            coordinator = Find_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
+            if (isLastAttempt && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
                 return LockAttempt.Conflict(expiresIn);
-            begin = Join_NeedsGate(stripe, one.Kind, one.Keys, one.Terms, waiter, asksOnce, ref coordinator);
+            step = Join_NeedsGate(stripe, redisLock.Kind, redisLock.Keys, redisLock.Terms, waiter, isLastAttempt, ref coordinator);
         }
 
-        coordinator.Do(begin);
+        coordinator.Execute(step);
         return null;
     }
 
     /// <summary>
     /// Adds a coordinator for a lock that is requested together with others in a single call. Returns null if this process already has a coordinator
-    /// for the lock. In that case, <paramref name="taken"/> is a conflict if the lock is known to be held.
+    /// for the lock. In that case, <paramref name="conflict"/> is a conflict if the lock is known to be held.
     /// </summary>
-    public LockCoordinator? TryEnter(RedisLock one, out Caller? caller, out LockAttempt? taken)
+    public LockCoordinator? TryEnter(RedisLock redisLock, out Caller? caller, out LockAttempt? conflict)
     {
         caller = null;
-        taken = null;
-        var stripe = StripeOf(one.Name);
+        conflict = null;
+        var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            if (TryFind_NeedsGate(stripe, one.Kind, one.Name) is { } coordinator)
+            if (TryFind_NeedsGate(stripe, redisLock.Kind, redisLock.Name) is { } coordinator)
             {
-                if (coordinator.IsFor(one.Kind) && coordinator.IsTaken_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
-                    taken = LockAttempt.Conflict(expiresIn);
+                if (coordinator.IsFor(redisLock.Kind) && coordinator.IsKnownToBeHeld_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
+                    conflict = LockAttempt.Conflict(expiresIn);
                 return null;
             }
 
-            var made = stripe.Add_NeedsGate(new LockCoordinator(one.Kind, stripe, one.Keys, one.Terms));
+            var created = stripe.Add_NeedsGate(new LockCoordinator(redisLock.Kind, stripe, redisLock.Keys, redisLock.Terms));
             caller = new Caller(TimeSpan.Zero, OnConflict.ReturnNull, CancellationToken.None);
-            made.Join_NeedsGate(caller, one.Terms, asksOnce: true);
-            return made;
+            created.Join_NeedsGate(caller, redisLock.Terms, isLastAttempt: true);
+            return created;
         }
     }
 
@@ -100,30 +100,30 @@ internal sealed partial class LockTable
     /// Adds a waiter if this process already holds or waits for the lock. Returns false if it doesn't, or if the name is in use for
     /// a different lock type.
     /// </summary>
-    public bool TryJoin(RedisLock one, Waiter waiter)
+    public bool TryJoin(RedisLock redisLock, Waiter waiter)
     {
         LockCoordinator? coordinator;
         Step joined;
-        var stripe = StripeOf(one.Name);
+        var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            coordinator = TryFind_NeedsGate(stripe, one.Kind, one.Name);
-            if (coordinator is not null && coordinator.IsFor(one.Kind))
-                joined = coordinator.Join_NeedsGate(waiter, one.Terms, asksOnce: false);
-            else if (one.Kind.HasPermitQueue && stripe.FindQueue_NeedsGate(one.Kind, one.Name) is { } queue)
-                joined = queue.Join_NeedsGate(waiter, one.Kind, one.Terms, out coordinator);
+            coordinator = TryFind_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
+            if (coordinator is not null && coordinator.IsFor(redisLock.Kind))
+                joined = coordinator.Join_NeedsGate(waiter, redisLock.Terms, isLastAttempt: false);
+            else if (redisLock.Kind.HasPermitQueue && stripe.FindQueue_NeedsGate(redisLock.Kind, redisLock.Name) is { } queue)
+                joined = queue.Join_NeedsGate(waiter, redisLock.Kind, redisLock.Terms, out coordinator);
             else
                 return false;
         }
 
-        coordinator.Do(joined);
+        coordinator.Execute(joined);
         return true;
     }
 
     /// <summary>Returns whether this process already has a shared coordinator for the lock. If so, a new caller must go through that coordinator.</summary>
-    public bool Contends(LockName name)
+    public bool HasCoordinator(LockName name)
     {
-        var stripe = StripeOf(name);
+        var stripe = GetStripe(name);
         lock (stripe.Gate)
         {
             ObjectDisposedException.ThrowIf(_closed, typeof(ILockProvider));
@@ -132,40 +132,40 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Adds a coordinator for a lease ID that already holds the lock in Redis, and returns its lease.</summary>
-    public RedisLease Adopt(LockKind kind, LockKeys keys, LeaseTerms terms, string leaseId, TimeSpan until, FencingToken token)
+    public RedisLease Adopt(LockKind kind, LockKeys keys, LeaseTerms terms, string leaseId, TimeSpan deadline, FencingToken token)
     {
-        var stripe = StripeOf(keys.Name);
-        var made = new LockCoordinator(kind, stripe, keys, terms);
+        var stripe = GetStripe(keys.Name);
+        var created = new LockCoordinator(kind, stripe, keys, terms);
         lock (stripe.Gate)
-            stripe.Add_NeedsGate(made);
-        return made.Adopt(leaseId, until, token);
+            stripe.Add_NeedsGate(created);
+        return created.Adopt(leaseId, deadline, token);
     }
 
     /// <summary>Returns the active lock entries that have a lease.</summary>
-    public List<Hold> Holds()
+    public List<LockEntry> GetEntries()
     {
-        var holds = new List<Hold>();
+        var entries = new List<LockEntry>();
         foreach (var stripe in _stripes)
         {
             lock (stripe.Gate)
             {
-                foreach (var coordinator in stripe.Shared.Values.Concat(stripe.Others))
+                foreach (var coordinator in stripe.Shared.Values.Concat(stripe.Unshared))
                 {
-                    if (coordinator.Hold_NeedsGate() is { Lease: not null, HasEnded: false } hold)
-                        holds.Add(hold);
+                    if (coordinator.GetEntry_NeedsGate() is { Lease: not null, HasEnded: false } entry)
+                        entries.Add(entry);
                 }
             }
         }
 
-        return holds;
+        return entries;
     }
 
     /// <summary>Closes the table, which fails all waiters and rejects new calls.</summary>
-    /// <param name="why">The reason, as a clause that completes an exception message.</param>
-    public void Close(string why = "the provider was closed")
+    /// <param name="reason">The reason, as a clause that completes an exception message.</param>
+    public void Close(string reason = "the provider was closed")
     {
         _closed = true;
-        var failure = new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true };
+        var failure = new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsPermanent = true };
         foreach (var stripe in _stripes)
         {
             PermitQueue[] queues;
@@ -173,7 +173,7 @@ internal sealed partial class LockTable
             lock (stripe.Gate)
             {
                 queues = [.. stripe.Queues.Values];
-                coordinators = [.. stripe.Shared.Values, .. stripe.Others];
+                coordinators = [.. stripe.Shared.Values, .. stripe.Unshared];
             }
 
             foreach (var queue in queues)
@@ -187,25 +187,25 @@ internal sealed partial class LockTable
     /// Returns a task that completes when all attempts have completed and all leases and unused acquisitions are released. Call
     /// this method after <see cref="Close"/>.
     /// </summary>
-    public async Task EmptiedAsync()
+    public async Task WaitUntilEmptyAsync()
     {
         foreach (var stripe in _stripes)
         {
             Task emptied;
             lock (stripe.Gate)
-                emptied = stripe.EmptiedAsync_NeedsGate();
+                emptied = stripe.WaitUntilEmptyAsync_NeedsGate();
             await emptied.ConfigureAwait(false);
         }
     }
 
     /// <summary>
-    /// Waits like <see cref="EmptiedAsync"/>, and then also waits for the cleanup of all abandoned IDs. Call this method once per provider.
+    /// Waits like <see cref="WaitUntilEmptyAsync"/>, and then also waits for the cleanup of all abandoned IDs. Call this method once per provider.
     /// </summary>
-    public async Task SettledAsync()
+    public async Task WaitForCleanupAsync()
     {
-        await EmptiedAsync().ConfigureAwait(false);
+        await WaitUntilEmptyAsync().ConfigureAwait(false);
         await _services.Host.Abandoned.WaitForAllAsync().ConfigureAwait(false);
-        await _services.LeftAsync().ConfigureAwait(false);
+        await _services.WaitForLeavesAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns the coordinator that represents all callers in the process, or null if there's none.</summary>
@@ -228,17 +228,17 @@ internal sealed partial class LockTable
 
     /// <summary>Adds a waiter, and creates the coordinator if needed. Run the returned step after releasing the gate.</summary>
     private static Step Join_NeedsGate(
-        Stripe stripe, LockKind kind, LockKeys keys, LeaseTerms terms, Waiter waiter, bool asksOnce, [NotNull] ref LockCoordinator? coordinator)
+        Stripe stripe, LockKind kind, LockKeys keys, LeaseTerms terms, Waiter waiter, bool isLastAttempt, [NotNull] ref LockCoordinator? coordinator)
     {
         // A caller that doesn't wait gets a separate coordinator, because only Redis knows whether a permit is available.
-        if (kind.HasPermitQueue && !asksOnce)
-            return stripe.QueueOf_NeedsGate(kind, keys).Join_NeedsGate(waiter, kind, terms, out coordinator);
+        if (kind.HasPermitQueue && !isLastAttempt)
+            return stripe.GetOrAddQueue_NeedsGate(kind, keys).Join_NeedsGate(waiter, kind, terms, out coordinator);
 
         var isNew = coordinator is null;
         coordinator ??= stripe.Add_NeedsGate(new LockCoordinator(kind, stripe, keys, terms));
-        var joined = coordinator.Join_NeedsGate(waiter, terms, asksOnce);
-        return isNew ? coordinator.Begin_NeedsGate() : joined;
+        var joined = coordinator.Join_NeedsGate(waiter, terms, isLastAttempt);
+        return isNew ? coordinator.Start_NeedsGate() : joined;
     }
 
-    private Stripe StripeOf(LockName name) => _stripes[name.GetHashCode() & (_stripes.Length - 1)];
+    private Stripe GetStripe(LockName name) => _stripes[name.GetHashCode() & (_stripes.Length - 1)];
 }

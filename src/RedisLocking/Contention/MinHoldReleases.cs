@@ -19,7 +19,7 @@ internal sealed class MinHoldReleases(Sweeper sweeper)
         _unconfirmed[leaseId] = true;
         try
         {
-            var wasHeld = await store.LeaveAtAsync(keys, leaseId, end).ConfigureAwait(false);
+            var wasHeld = await store.ReleaseWithMinHoldAsync(keys, leaseId, end).ConfigureAwait(false);
             Forget(leaseId);
             return wasHeld;
         }
@@ -32,7 +32,7 @@ internal sealed class MinHoldReleases(Sweeper sweeper)
 
     /// <summary>Retries a release that received no reply.</summary>
     public void Sweep(ILockStore store, LockKeys keys, string leaseId, MinHoldEnd end) =>
-        sweeper.Sweep(leaseId, () => store.LeaveAtAsync(keys, leaseId, end), onEnd: () => Forget(leaseId));
+        sweeper.Sweep(leaseId, () => store.ReleaseWithMinHoldAsync(keys, leaseId, end), onEnd: () => Forget(leaseId));
 
     private void Forget(string leaseId) => _unconfirmed.TryRemove(leaseId, out _);
 }

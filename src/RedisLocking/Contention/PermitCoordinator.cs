@@ -26,7 +26,7 @@ namespace RedisLocking.Contention;
 internal sealed class PermitCoordinator : LockCoordinator
 {
     private PermitQueue _queue;
-    private string? _how;
+    private string? _handoffKind;
     private TimeSpan _leaseStartedAt;
 
     public PermitCoordinator(PermitQueue queue, WaiterGroup group, LockTable.Stripe stripe, LockKeys keys)
@@ -43,7 +43,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     public LinkedListNode<PermitCoordinator> Node { get; }
 
     /// <summary>Gets the arrival number of the latest waiter that can receive the fencing token of its acquisition.</summary>
-    public long Arrivals { get; init; }
+    public long LatestArrival { get; init; }
 
     /// <summary>Gets whether the coordinator joined at the front of the queue, to enter together with a reader that just acquired the lock.</summary>
     public bool IsFollower { get; init; }
@@ -52,28 +52,28 @@ internal sealed class PermitCoordinator : LockCoordinator
     public long FirstToken { get; private set; }
 
     /// <summary>Gets whether the lock entry is waiting for a fencing token or a confirmation.</summary>
-    public bool IsIdle => CurrentStage == Stage.ToppingUp;
+    public bool IsIdle => CurrentStage == Stage.FetchingTokens;
 
-    public bool IsExclusive => !LockKind.HasSeveralHolders;
+    public bool IsExclusive => !LockKind.AllowsMultipleHolders;
 
     /// <summary>
     /// Gets whether the lock entry can be included in a token request. That request resets the TTL, which must not extend a lease
     /// beyond its maximum hold time.
     /// </summary>
-    public bool MayFetch => IsIdle || (MayPassAt(Now) && Hold_NeedsGate()!.For.MaxHold is null);
+    public bool CanRequestTokens => IsIdle || (MayPassAt(Now) && GetEntry_NeedsGate()!.LeaseTerms.MaxHold is null);
 
     /// <summary>Gets whether the permit queue has a token request in flight. Tests wait for the reply before they advance the clock.</summary>
-    public bool AreTokensExpected => _queue.AreTokensExpected;
+    public bool HasPendingTokenRequest => _queue.HasPendingTokenRequest;
 
     protected override bool HadBlockedCaller => base.HadBlockedCaller || _queue.HadBlockedCaller;
 
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;
 
     /// <summary>Gets whether the lock entry can be given to a waiter without another reply from Redis.</summary>
-    public bool IsConfirmed => _how != LockResults.Local || Turn.IsReleaseConfirmed;
+    public bool IsConfirmed => _handoffKind != LockResults.Local || Turn.IsReleaseConfirmed;
 
     /// <summary>Returns whether a new lease on the lock entry would start with at least half of the TTL.</summary>
-    public bool HasTimeLeftAt(TimeSpan now) => Hold_NeedsGate() is { } hold && !hold.IsOverAt(now) && !hold.IsShortAt(now);
+    public bool HasTimeLeftAt(TimeSpan now) => GetEntry_NeedsGate() is { } entry && !entry.IsOverAt(now) && !entry.NeedsExtensionAt(now);
 
     /// <summary>
     /// Returns whether a request that is sent now should also confirm the lock entry. A confirmation is valid only for the budget, so a lease that
@@ -81,26 +81,26 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// </summary>
     public bool NeedsConfirmationAt(TimeSpan now) => IsIdle || now - _leaseStartedAt < LockKind.LocalPassBudget;
 
-    /// <inheritdoc cref="Turn.NeedsAnswerAt"/>
-    public bool NeedsAnswerAt(TimeSpan now) => !LockKind.IsReader && Turn.NeedsAnswerAt(now);
+    /// <inheritdoc cref="Turn.NeedsReplyAt"/>
+    public bool NeedsReplyAt(TimeSpan now) => !LockKind.IsReader && Turn.NeedsReplyAt(now);
 
-    public Step Begin_NeedsGate(bool inFront) => JoinQueue_NeedsGate(inFront);
+    public Step Start_NeedsGate(bool inFront) => JoinQueue_NeedsGate(inFront);
 
     /// <summary>
     /// Prepares a released entry to pass to a waiter in <paramref name="queue"/>. The queue that originally requested the entry
     /// might no longer exist.
     /// </summary>
-    public void PassIn_NeedsGate(PermitQueue queue, TimeSpan now)
+    public void BeginPass_NeedsGate(PermitQueue queue, TimeSpan now)
     {
         _queue = queue;
-        _how = LockResults.Local;
+        _handoffKind = LockResults.Local;
         Turn.OnReleased(now);
     }
 
     public void BecomeIdle_NeedsGate(WaiterGroup group)
     {
         Group = group;
-        MoveTo_NeedsGate(Stage.ToppingUp);
+        MoveTo_NeedsGate(Stage.FetchingTokens);
     }
 
     public void Confirm_NeedsGate(bool othersWait, int waiters, TimeSpan sent, TimeSpan now) => Turn.Confirm(LockKind, othersWait, waiters, sent, now);
@@ -110,56 +110,56 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     public Step Give_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
     {
-        if (_how != LockResults.Local)
+        if (_handoffKind != LockResults.Local)
             Turn.Begin(LockKind, waiters, now);
         _leaseStartedAt = now;
-        return Give_NeedsGate(Hold_NeedsGate()!, waiter, token, _how, now);
+        return Give_NeedsGate(GetEntry_NeedsGate()!, waiter, token, _handoffKind, now);
     }
 
     /// <summary>Leaves the queue in Redis, or releases an idle entry. An acquisition that is waiting for replicas is released after that wait.</summary>
-    public Step GiveUp_NeedsGate() => IsIdle ? BeginRelease_NeedsGate(Hold_NeedsGate()!, answer: null) : LeaveQueue_NeedsGate();
+    public Step Withdraw_NeedsGate() => IsIdle ? BeginRelease_NeedsGate(GetEntry_NeedsGate()!, releaseResult: null) : LeaveQueue_NeedsGate();
 
-    public override void Do(Step step)
+    public override void Execute(Step step)
     {
         // Run the queue's steps first. A withdrawn queue entry must be removed before a caller continues, and followers must join
         // before their reader can release the lock.
         _queue.RunSteps();
-        Run(step);
+        ExecuteCollected(step);
     }
 
     /// <summary>Runs a step that the permit queue has collected.</summary>
-    public void Run(Step step) => base.Do(step);
+    public void ExecuteCollected(Step step) => base.Execute(step);
 
-    protected override Step StartTurn_NeedsGate(Hold hold, string? how)
+    protected override Step StartTurn_NeedsGate(LockEntry entry, string? handoffKind)
     {
         if (Group is null)
-            return base.StartTurn_NeedsGate(hold, how);
+            return base.StartTurn_NeedsGate(entry, handoffKind);
 
-        FirstToken = hold.Tokens.Take().Value;
-        _how = how;
+        FirstToken = entry.Tokens.Take().Value;
+        _handoffKind = handoffKind;
         MoveTo_NeedsGate(Stage.Held);
-        var step = _queue.OnGranted_NeedsGate(this, hasWaited: how is not null, Now);
-        return step.Ended is null ? step : Refuse_NeedsGate(step, step.Ended, failure: null);
+        var step = _queue.OnGranted_NeedsGate(this, hasWaited: handoffKind is not null, Now);
+        return step.RejectedWaiters is null ? step : Reject_NeedsGate(step, step.RejectedWaiters, failure: null);
     }
 
-    protected override bool TryPass_NeedsGate(Hold hold, TimeSpan now, out Step step)
+    protected override bool TryPass_NeedsGate(LockEntry entry, TimeSpan now, out Step step)
     {
-        step = Step.Nothing;
+        step = Step.None;
 
         // If a local reader is waiting while a reader holds the lock, it's waiting behind a writer, which it must not overtake.
         if (LockKind.IsReader || !MayPassAt(now))
             return false;
 
         var queue = Stripe.FindQueue_NeedsGate(LockKind, Name);
-        return queue is not null && queue.TryPass_NeedsGate(this, LockKind, hold.For, now, out step);
+        return queue is not null && queue.TryPass_NeedsGate(this, LockKind, entry.LeaseTerms, now, out step);
     }
 
-    protected override Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
+    protected override Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
         if (reply.IsHeld)
-            hold.Extended(sent);
+            entry.OnExtended(sent);
         var ended = _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now);
-        return Refuse_NeedsGate(Step.Nothing, ended, failure);
+        return Reject_NeedsGate(Step.None, ended, failure);
     }
 
     protected override void OnTurnEnding_NeedsGate()
@@ -171,7 +171,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     protected override List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Group is null ? null : _queue.TakeOverdue_NeedsGate(this, failure);
 
     protected override List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) =>
-        Group is null ? null : _queue.OnFailed_NeedsGate(this, failure, WaitsOut_NeedsGate(failure));
+        Group is null ? null : _queue.OnFailed_NeedsGate(this, failure, CanWaitOut_NeedsGate(failure));
 
-    private bool MayPassAt(TimeSpan now) => Turn.MayPassAt(now) && CurrentStage == Stage.Held && HasTimeLeftAt(now) && !Hold_NeedsGate()!.IsPinned;
+    private bool MayPassAt(TimeSpan now) => Turn.MayPassAt(now) && CurrentStage == Stage.Held && HasTimeLeftAt(now) && !GetEntry_NeedsGate()!.IsPinned;
 }

@@ -20,37 +20,37 @@ internal sealed partial class PermitQueue
     private PermitCoordinator[] _othersInRequest = [];
 
     private PermitTokens _tokens;
-    private int _idle;
+    private int _idleCount;
 
     /// <summary>Whether an entry that is in use needs a reply from Redis before it can pass to another waiter.</summary>
-    private bool _needsAnswer;
+    private bool _needsReply;
 
     /// <summary>Gets whether a token request is in flight.</summary>
-    public bool AreTokensExpected => _tokens.AreExpected;
+    public bool HasPendingTokenRequest => _tokens.HasPendingRequest;
 
     /// <summary>Called when Redis has granted the lock to one of the queue entries.</summary>
     public Step OnGranted_NeedsGate(PermitCoordinator coordinator, bool hasWaited, TimeSpan now)
     {
         var group = coordinator.Group!;
         Detach_NeedsGate(coordinator);
-        var canUseFirstToken = group.NextArrival <= coordinator.Arrivals && _tokens.TryUse(coordinator.FirstToken);
-        var step = canUseFirstToken ? Give_NeedsGate(coordinator, group, coordinator.FirstToken, now) : GiveOrKeep_NeedsGate(coordinator, group, now);
+        var canUseFirstToken = group.NextArrival <= coordinator.LatestArrival && _tokens.TryUse(coordinator.FirstToken);
+        var step = canUseFirstToken ? Give_NeedsGate(coordinator, group, coordinator.FirstToken, now) : GiveOrBecomeIdle_NeedsGate(coordinator, group, now);
 
         // A follower doesn't admit more followers, because a continuous stream of readers would starve a writer in another process.
         if (group.Kind.IsReader && !coordinator.IsFollower)
             AddFollowers_NeedsGate(inFront: hasWaited);
-        return step with { Ended = TakeOverdue_NeedsGate(answered: null, failure: null) };
+        return step with { RejectedWaiters = TakeOverdue_NeedsGate(replied: null, failure: null) };
     }
 
     /// <summary>Passes a released entry to the first group of waiters. Returns false if it must be released in Redis instead.</summary>
     public bool TryPass_NeedsGate(PermitCoordinator coordinator, LockKind kind, LeaseTerms terms, TimeSpan now, out Step step)
     {
-        step = Step.Nothing;
-        if (_groups.First?.Value is not { NeedsHold: true } group || !group.IsFor(kind, terms))
+        step = Step.None;
+        if (_groups.First?.Value is not { NeedsEntry: true } group || !group.IsFor(kind, terms))
             return false;
-        coordinator.PassIn_NeedsGate(this, now);
-        step = GiveOrKeep_NeedsGate(coordinator, group, now);
-        Settle_NeedsGate();
+        coordinator.BeginPass_NeedsGate(this, now);
+        step = GiveOrBecomeIdle_NeedsGate(coordinator, group, now);
+        Reconcile_NeedsGate();
         return true;
     }
 
@@ -58,7 +58,7 @@ internal sealed partial class PermitQueue
     public void OnLost_NeedsGate(PermitCoordinator coordinator)
     {
         Drop_NeedsGate(coordinator);
-        Settle_NeedsGate();
+        Reconcile_NeedsGate();
     }
 
     /// <summary>Applies the result of a token request, and returns the waiters that complete without a lease.</summary>
@@ -83,23 +83,23 @@ internal sealed partial class PermitQueue
             else if (coordinator.IsConfirmed && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
             {
                 Detach_NeedsGate(coordinator);
-                Add_NeedsGate(coordinator, Give_NeedsGate(coordinator, group, token, now));
+                AddStep_NeedsGate(coordinator, Give_NeedsGate(coordinator, group, token, now));
             }
-            else if (coordinator.HasOpenRelease)
+            else if (coordinator.HasPendingRelease)
             {
                 // A release waits for at most one token request, so that it completes within two calls.
                 Drop_NeedsGate(coordinator);
             }
         }
 
-        return TakeOverdue_NeedsGate(answered: null, failure);
+        return TakeOverdue_NeedsGate(replied: null, failure);
     }
 
     private void ApplyConfirmation_NeedsGate(PermitCoordinator coordinator, bool isHeld, bool othersWait, TimeSpan sent, TimeSpan now)
     {
         if (isHeld)
         {
-            coordinator.Confirm_NeedsGate(othersWait, _waiters, sent, now);
+            coordinator.Confirm_NeedsGate(othersWait, _waiterCount, sent, now);
             return;
         }
 
@@ -108,7 +108,7 @@ internal sealed partial class PermitQueue
             Drop_NeedsGate(coordinator);
     }
 
-    private Step GiveOrKeep_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
+    private Step GiveOrBecomeIdle_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
         if (coordinator.IsConfirmed && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
             return Give_NeedsGate(coordinator, group, token, now);
@@ -116,9 +116,9 @@ internal sealed partial class PermitQueue
         coordinator.BecomeIdle_NeedsGate(group);
         group.Coordinators.AddFirst(coordinator.Node);
         (_passing ??= []).Add(coordinator);
-        _idle++;
+        _idleCount++;
         Trim_NeedsGate(group);
-        return Step.Nothing;
+        return Step.None;
     }
 
     private Step Give_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
@@ -127,9 +127,9 @@ internal sealed partial class PermitQueue
         var waiters = group.Waiters.Count;
         Remove_NeedsGate(group, waiter);
         var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiters, now);
-        if (waiters > 1 && coordinator.NeedsAnswerAt(now))
+        if (waiters > 1 && coordinator.NeedsReplyAt(now))
         {
-            _needsAnswer = true;
+            _needsReply = true;
             (_passing ??= []).Add(coordinator);
         }
 
@@ -138,17 +138,17 @@ internal sealed partial class PermitQueue
 
     private void FetchIfNeeded_NeedsGate()
     {
-        var isNeeded = _idle > 0 || (_needsAnswer && _waiters > 0);
-        _needsAnswer = false;
-        if (!isNeeded || _tokens.AreExpected)
+        var isNeeded = _idleCount > 0 || (_needsReply && _waiterCount > 0);
+        _needsReply = false;
+        if (!isNeeded || _tokens.HasPendingRequest)
             return;
-        _passing!.RemoveWhere(static coordinator => !coordinator.MayFetch);
+        _passing!.RemoveWhere(static coordinator => !coordinator.CanRequestTokens);
         if (_passing.MinBy(static coordinator => coordinator.FirstToken) is not { } source)
             return;
-        var wanted = _tokens.Expect(source.FirstToken, _arrivals, _waiters, source.IsExclusive);
+        var wanted = _tokens.BeginRequest(source.FirstToken, _arrivals, _waiterCount, source.IsExclusive);
         var now = source.Host.Clock.Now;
         _othersInRequest = [.. _passing.Where(other => other != source && other.NeedsConfirmationAt(now))];
         var otherIds = Array.ConvertAll(_othersInRequest, static other => other.Id);
-        Add_NeedsGate(source, Step.FetchTokens(source.Hold_NeedsGate()!, wanted) with { OtherIds = otherIds });
+        AddStep_NeedsGate(source, Step.FetchTokens(source.GetEntry_NeedsGate()!, wanted) with { OtherIds = otherIds });
     }
 }

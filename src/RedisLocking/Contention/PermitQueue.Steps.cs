@@ -11,16 +11,16 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
     private const int NoThread = 0;
 
     private Queue<(PermitCoordinator Coordinator, Step Step)>? _steps;
-    private int _runner = NoThread;
+    private int _runningThreadId = NoThread;
 
     /// <summary>
     /// The number of steps that the running thread still has to run: the steps that were queued when it started, plus the ones that
     /// it adds itself. Another thread runs the rest. Without this limit, other threads could keep it busy indefinitely, and it
     /// might be the thread that renews leases.
     /// </summary>
-    private int _share;
+    private int _remainingSteps;
 
-    private bool HasSteps => _runner != NoThread || _steps is { Count: > 0 };
+    private bool HasSteps => _runningThreadId != NoThread || _steps is { Count: > 0 };
 
     public void RunSteps()
     {
@@ -29,14 +29,14 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
             return;
         lock (stripe.Gate)
         {
-            if (_runner != NoThread)
+            if (_runningThreadId != NoThread)
                 return;
-            _runner = Environment.CurrentManagedThreadId;
-            _share = _steps.Count;
+            _runningThreadId = Environment.CurrentManagedThreadId;
+            _remainingSteps = _steps.Count;
         }
 
         while (TryTakeStep(out var next))
-            next.Coordinator.Run(next.Step);
+            next.Coordinator.ExecuteCollected(next.Step);
     }
 
     void IThreadPoolWorkItem.Execute() => RunSteps();
@@ -46,12 +46,12 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
         next = default;
         lock (stripe.Gate)
         {
-            if (_share-- > 0)
+            if (_remainingSteps-- > 0)
                 return _steps!.TryDequeue(out next);
-            _runner = NoThread;
+            _runningThreadId = NoThread;
             if (_steps!.Count == 0)
             {
-                ForgetIfUnused_NeedsGate();
+                RemoveIfUnused_NeedsGate();
                 return false;
             }
         }
@@ -61,12 +61,12 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
         return false;
     }
 
-    private void Add_NeedsGate(PermitCoordinator coordinator, Step step)
+    private void AddStep_NeedsGate(PermitCoordinator coordinator, Step step)
     {
-        if (step is { What: Step.Kind.Nothing, Tokens: 0 })
+        if (step is { Action: Step.StepAction.None, Tokens: 0 })
             return;
         (_steps ??= []).Enqueue((coordinator, step));
-        if (_runner == Environment.CurrentManagedThreadId)
-            _share++;
+        if (_runningThreadId == Environment.CurrentManagedThreadId)
+            _remainingSteps++;
     }
 }

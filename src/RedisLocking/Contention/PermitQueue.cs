@@ -19,8 +19,8 @@ namespace RedisLocking.Contention;
 internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys, PermitQueue.Key key)
 {
     private readonly LinkedList<WaiterGroup> _groups = [];
-    private bool _isForgotten;
-    private int _waiters;
+    private bool _isRemoved;
+    private int _waiterCount;
     private long _arrivals;
 
     public LockName Name => keys.Name;
@@ -37,55 +37,55 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
             _groups.AddLast(group.Node);
         }
 
-        waiter.Enter_NeedsGate(group, terms, asksOnce: false);
+        waiter.Enter_NeedsGate(group, terms, isLastAttempt: false);
         waiter.Arrival = ++_arrivals;
         HadBlockedCaller |= BlockedThread.Current is not null;
         group.Waiters.Add(waiter);
-        _waiters++;
-        _uncovered ??= group.Node;
-        if (_uncovered != group.Node || !HasRoomFor(group))
+        _waiterCount++;
+        _firstUncovered ??= group.Node;
+        if (_firstUncovered != group.Node || !HasRoomFor(group))
         {
             coordinator = CoordinatorFor(group);
-            return Step.CountWaiter(inFront: _waiters - 1);
+            return Step.CountWaiter(waitersAhead: _waiterCount - 1);
         }
 
-        var added = AddPlace_NeedsGate(group, inFront: false, out var join);
+        var added = AddQueueEntry_NeedsGate(group, inFront: false, out var join);
         SkipCovered_NeedsGate();
         coordinator = added;
         if (!HasSteps)
             return join;
-        Add_NeedsGate(added, join);
-        return Step.Nothing;
+        AddStep_NeedsGate(added, join);
+        return Step.None;
     }
 
-    /// <summary>Removes a waiter, and any coordinator that its group no longer needs. Call <see cref="Settle_NeedsGate"/> afterward.</summary>
+    /// <summary>Removes a waiter, and any coordinator that its group no longer needs. Call <see cref="Reconcile_NeedsGate"/> afterward.</summary>
     private void Remove_NeedsGate(WaiterGroup group, Waiter waiter)
     {
         group.Waiters.Remove(waiter);
-        _waiters--;
+        _waiterCount--;
         Trim_NeedsGate(group);
         if (group.Waiters.Count > 0)
             return;
-        if (_uncovered == group.Node)
-            _uncovered = group.Node.Next;
+        if (_firstUncovered == group.Node)
+            _firstUncovered = group.Node.Next;
         _groups.Remove(group.Node);
     }
 
     /// <summary>Requests any missing queue entries and fencing tokens. This is the last part of every transition.</summary>
-    private void Settle_NeedsGate()
+    private void Reconcile_NeedsGate()
     {
-        AddPlaces_NeedsGate();
+        AddQueueEntries_NeedsGate();
         FetchIfNeeded_NeedsGate();
-        ReplaceLostAnswer_NeedsGate();
-        ForgetIfUnused_NeedsGate();
+        EnsureReplyForOverdue_NeedsGate();
+        RemoveIfUnused_NeedsGate();
     }
 
     // A provider that is being disposed waits until the queue is removed, so the queue must remain until its steps have run.
-    private void ForgetIfUnused_NeedsGate()
+    private void RemoveIfUnused_NeedsGate()
     {
-        if (_isForgotten || _waiters > 0 || HasSteps || _tokens.AreExpected)
+        if (_isRemoved || _waiterCount > 0 || HasSteps || _tokens.HasPendingRequest)
             return;
-        _isForgotten = true;
+        _isRemoved = true;
         stripe.Remove_NeedsGate(key);
     }
 
@@ -97,6 +97,6 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     /// <param name="Permits">The number of permits, or 0 for a reader-writer lock.</param>
     internal readonly record struct Key(LockName Name, int Permits)
     {
-        public static Key Of(LockKind kind, LockName name) => new(name, kind.ExcludesItself ? 0 : kind.Permits);
+        public static Key Create(LockKind kind, LockName name) => new(name, kind.ExcludesItself ? 0 : kind.Permits);
     }
 }

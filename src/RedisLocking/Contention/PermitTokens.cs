@@ -10,15 +10,15 @@ internal struct PermitTokens
 {
     // The counter can be only a limited number of tokens ahead of the clock, and all locks share that allowance. Beyond an initial block, a request
     // therefore reserves at most twice as many tokens as were used from the previous block.
-    private const int FirstTokens = 64;
-    private const int MostTokens = 2048;
+    private const int InitialTokens = 64;
+    private const int MaxTokens = 2048;
 
     private Block _block;
-    private Block _expected;
+    private Block _requested;
     private int _used;
     private long _last;
 
-    public readonly bool AreExpected => _expected.Count > 0;
+    public readonly bool HasPendingRequest => _requested.Count > 0;
 
     /// <summary>
     /// Marks the fencing token of an acquisition as used if it's greater than every token that a waiter has received. Otherwise, returns false.
@@ -32,14 +32,14 @@ internal struct PermitTokens
     }
 
     /// <summary>Takes the next reserved token, if it's valid for the specified lock entry and waiter.</summary>
-    /// <param name="hold">The fencing token with which Redis granted the entry.</param>
+    /// <param name="entryToken">The fencing token with which Redis granted the entry.</param>
     /// <param name="arrival">The waiter's arrival number.</param>
     /// <param name="token">The token for the waiter.</param>
-    public bool TryTake(long hold, long arrival, out long token)
+    public bool TryTake(long entryToken, long arrival, out long token)
     {
         token = _block.First + _used;
-        var fits = hold == _block.Source || (_block.Source < hold && hold < token);
-        if (_used == _block.Count || arrival > _block.Arrivals || !fits || !TryUse(token))
+        var fits = entryToken == _block.Source || (_block.Source < entryToken && entryToken < token);
+        if (_used == _block.Count || arrival > _block.LatestArrival || !fits || !TryUse(token))
             return false;
         _used++;
         return true;
@@ -47,15 +47,15 @@ internal struct PermitTokens
 
     /// <summary>Records that a token request is about to be sent, and returns the number of tokens to request.</summary>
     /// <param name="source">The fencing token with which Redis granted the entry that sends the request.</param>
-    /// <param name="arrivals">The arrival number of the latest waiter.</param>
+    /// <param name="latestArrival">The arrival number of the latest waiter.</param>
     /// <param name="waiters">The number of waiters.</param>
     /// <param name="forLaterWaiters">Whether waiters that haven't arrived yet can use the tokens.</param>
-    public int Expect(long source, long arrivals, int waiters, bool forLaterWaiters)
+    public int BeginRequest(long source, long latestArrival, int waiters, bool forLaterWaiters)
     {
-        var minCount = Math.Min(waiters, FirstTokens);
-        var maxCount = forLaterWaiters ? MostTokens : Math.Min(waiters, MostTokens);
+        var minCount = Math.Min(waiters, InitialTokens);
+        var maxCount = forLaterWaiters ? MaxTokens : Math.Min(waiters, MaxTokens);
         var count = Math.Clamp(2 * _used, minCount, maxCount);
-        _expected = new Block(First: _last, count, source, arrivals);
+        _requested = new Block(First: _last, count, source, latestArrival);
         return count;
     }
 
@@ -65,16 +65,16 @@ internal struct PermitTokens
     public void OnFetched(long first, int count)
     {
         // Redis has lost its counter and its clock is behind, so no new token would be greater than the last one. Start over.
-        if (first != 0 && first <= _expected.First)
+        if (first != 0 && first <= _requested.First)
             _last = 0;
-        _block = first == 0 ? default : _expected with { First = first, Count = count };
+        _block = first == 0 ? default : _requested with { First = first, Count = count };
         _used = 0;
-        _expected = default;
+        _requested = default;
     }
 
     /// <param name="First">The first token. While the request is pending, the last token that was used before it was sent.</param>
     /// <param name="Count">The number of tokens.</param>
     /// <param name="Source">The fencing token of the lock entry that reserved the block.</param>
-    /// <param name="Arrivals">The arrival number of the latest waiter that can receive a token from the block.</param>
-    private readonly record struct Block(long First, int Count, long Source, long Arrivals);
+    /// <param name="LatestArrival">The arrival number of the latest waiter that can receive a token from the block.</param>
+    private readonly record struct Block(long First, int Count, long Source, long LatestArrival);
 }

@@ -4,54 +4,54 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Represents a call that releases a lock entry in Redis. <paramref name="answer"/> receives whether the lock was still held, and is null if no
+/// Represents a call that releases a lock entry in Redis. <paramref name="result"/> receives whether the lock was still held, and is null if no
 /// caller waits for the result.
 /// </summary>
-internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCompletionSource<bool>? answer) : BatchedCall
+internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, TaskCompletionSource<bool>? result) : BatchedCall
 {
     // The longer a lock is held, the more likely it has a waiter, and the less a few microseconds saved on its release matter.
-    private static readonly TimeSpan ShortHold = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ShortHoldTime = TimeSpan.FromMilliseconds(10);
 
-    public override LockKeys Keys => hold.Keys;
+    public override LockKeys Keys => entry.Keys;
 
-    public override string Id => hold.Id;
+    public override string Id => entry.Id;
 
     public override bool IsProbablyUnmarked =>
-        !hold.IsPinned && !hold.IsContended && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
+        !entry.IsPinned && !entry.IsContended && entry.Lease is { } lease && entry.Host.Clock.Now - lease.GrantedAt < ShortHoldTime;
 
     public void Send(LockKind kind)
     {
-        if (hold.Lease is { KeepsMinHold: true } lease && kind.FindMinHoldEnd(lease) is { } end)
-            _ = ReleaseAtAsync(kind, end);
+        if (entry.Lease is { KeepsMinHold: true } lease && kind.FindMinHoldEnd(lease) is { } end)
+            _ = ReleaseWithMinHoldAsync(kind, end);
         else
             kind.Store.Releases.Send(this);
     }
 
     public override void OnReply(long reply)
     {
-        if (answer is not null)
+        if (result is not null)
         {
             // A lease expires on the local clock before it expires in Redis, so Redis might still have it after its holder was notified of the loss.
-            var stillOurs = reply != 0 && !hold.WasLost;
-            coordinator.Host.Released(hold, stillOurs);
-            answer.SetResult(stillOurs);
+            var wasHeld = reply != 0 && !entry.WasLost;
+            coordinator.Host.OnReleased(entry, wasHeld);
+            result.SetResult(wasHeld);
         }
 
-        coordinator.OnReleased(hold);
+        coordinator.OnReleased(entry);
     }
 
     public override void OnFailure(StoreFailure failure)
     {
-        coordinator.Sweep(hold);
+        coordinator.Sweep(entry);
         Fail(failure);
     }
 
-    private async Task ReleaseAtAsync(LockKind kind, MinHoldEnd end)
+    private async Task ReleaseWithMinHoldAsync(LockKind kind, MinHoldEnd end)
     {
         bool wasHeld;
         try
         {
-            wasHeld = await kind.ReleaseAtAsync(Keys, Id, end).ConfigureAwait(false);
+            wasHeld = await kind.ReleaseWithMinHoldAsync(Keys, Id, end).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -64,17 +64,17 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
 
     private void Fail(StoreFailure failure)
     {
-        if (answer is not null)
+        if (result is not null)
         {
-            coordinator.Host.ReleaseFailed(hold, failure);
+            coordinator.Host.OnReleaseFailed(entry, failure);
             var outcome = coordinator.Host.IsClosing
                 ? "The provider has been disposed, so the lock might stay held until its TTL expires. Release leases before you dispose their provider."
                 : "The lock is released as soon as Redis responds, or when its TTL expires.";
-            var message = $"The release of lock '{hold.Keys.Name}' was not confirmed: {failure.Message}. {outcome}";
-            answer.SetException(new LockUnavailableException(hold.Keys.Name, message, failure));
-            _ = answer.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
+            var message = $"The release of lock '{entry.Keys.Name}' was not confirmed: {failure.Message}. {outcome}";
+            result.SetException(new LockUnavailableException(entry.Keys.Name, message, failure));
+            _ = result.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
         }
 
-        coordinator.OnReleased(hold);
+        coordinator.OnReleased(entry);
     }
 }

@@ -12,8 +12,8 @@ internal abstract class ScriptedKind(string name, string idSuffix, LockStore sto
     /// <summary>Gets the store, including the operations that a quorum doesn't support.</summary>
     public LockStore Scripts => store;
 
-    /// <inheritdoc cref="LeaseDetacher.TakeAsync"/>
-    public Task<Detachment?> TakeAsync(LockKeys keys, LeaseTerms terms) => Services.Detacher!.TakeAsync(this, keys, terms);
+    /// <inheritdoc cref="LeaseDetacher.AcquireAsync"/>
+    public Task<Detachment?> AcquireDetachedAsync(LockKeys keys, LeaseTerms terms) => Services.Detacher!.AcquireAsync(this, keys, terms);
 
-    public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => Services.Detacher!.DetachAsync(this, hold, ttl);
+    public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => Services.Detacher!.DetachAsync(this, entry, ttl);
 }

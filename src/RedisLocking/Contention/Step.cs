@@ -7,11 +7,11 @@ namespace RedisLocking.Contention;
 /// <summary>Represents the action that a <see cref="LockCoordinator"/> transition has chosen. It runs after the gate is released.</summary>
 internal readonly record struct Step
 {
-    public static readonly Step Nothing;
+    public static readonly Step None;
 
-    public enum Kind
+    public enum StepAction
     {
-        Nothing,
+        None,
 
         /// <summary>Records the metric for a caller that has joined the local queue.</summary>
         CountWaiter,
@@ -20,10 +20,10 @@ internal readonly record struct Step
         Attempt,
 
         /// <summary>Joins the queue in Redis, or polls the state of the queue entry (<c>ask.lua</c>). Either can acquire the lock.</summary>
-        Ask,
+        Poll,
 
         /// <summary>Keeps the queue entry alive, and checks whether a poll is needed (<c>stay.lua</c>).</summary>
-        Stay,
+        KeepAlive,
 
         /// <summary>Acquires the lock or joins the queue in Redis, in a batched call (<c>acquire.lua</c>).</summary>
         JoinInBatch,
@@ -44,12 +44,12 @@ internal readonly record struct Step
         Release,
     }
 
-    public Kind What { get; private init; }
+    public StepAction Action { get; private init; }
 
-    public Hold? Hold { get; private init; }
+    public LockEntry? Entry { get; private init; }
 
     /// <summary>Gets the kind of handoff, for metrics, or null if the lock was free.</summary>
-    public string? How { get; private init; }
+    public string? HandoffKind { get; private init; }
 
     public RedisLease? Lease { get; private init; }
 
@@ -60,7 +60,7 @@ internal readonly record struct Step
     public bool Joins { get; private init; }
 
     /// <summary>Gets the number of local waiters ahead of a new waiter.</summary>
-    public int InFront { get; private init; }
+    public int WaitersAhead { get; private init; }
 
     public TimeSpan? Deadline { get; private init; }
 
@@ -71,39 +71,39 @@ internal readonly record struct Step
     public string[]? OtherIds { get; init; }
 
     /// <summary>Gets the source that receives the result of the release of the entry's previous lease.</summary>
-    public TaskCompletionSource<bool>? Answer { get; private init; }
+    public TaskCompletionSource<bool>? ReleaseResult { get; private init; }
 
     /// <summary>Gets the waiters to complete without a lease, in addition to the action.</summary>
-    public List<Waiter>? Ended { get; init; }
+    public List<Waiter>? RejectedWaiters { get; init; }
 
-    /// <summary>Gets the failure for the waiters in <see cref="Ended"/>. If it's null, they receive a conflict.</summary>
+    /// <summary>Gets the failure for the waiters in <see cref="RejectedWaiters"/>. If it's null, they receive a conflict.</summary>
     public StoreFailure? Failure { get; init; }
 
     /// <summary>Gets the holder's remaining TTL to report with a conflict, if it's known.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
-    public static Step CountWaiter(int inFront) => new() { What = Kind.CountWaiter, InFront = inFront };
+    public static Step CountWaiter(int waitersAhead) => new() { Action = StepAction.CountWaiter, WaitersAhead = waitersAhead };
 
-    public static Step Attempt() => new() { What = Kind.Attempt };
+    public static Step Attempt() => new() { Action = StepAction.Attempt };
 
-    public static Step Ask(string id, bool joins, TimeSpan? deadline = null) =>
-        new() { What = Kind.Ask, Id = id, Joins = joins, Deadline = deadline };
+    public static Step Poll(string id, bool joins, TimeSpan? deadline = null) =>
+        new() { Action = StepAction.Poll, Id = id, Joins = joins, Deadline = deadline };
 
-    public static Step Stay(string id) => new() { What = Kind.Stay, Id = id };
+    public static Step KeepAlive(string id) => new() { Action = StepAction.KeepAlive, Id = id };
 
-    public static Step JoinInBatch(string id) => new() { What = Kind.JoinInBatch, Id = id };
+    public static Step JoinInBatch(string id) => new() { Action = StepAction.JoinInBatch, Id = id };
 
-    public static Step Leave(string id) => new() { What = Kind.Leave, Id = id };
+    public static Step Leave(string id) => new() { Action = StepAction.Leave, Id = id };
 
-    public static Step Sweep(string id) => new() { What = Kind.Sweep, Id = id };
+    public static Step Sweep(string id) => new() { Action = StepAction.Sweep, Id = id };
 
-    public static Step Acknowledge(Hold hold, string? how) => new() { What = Kind.Acknowledge, Hold = hold, How = how };
+    public static Step Acknowledge(LockEntry entry, string? handoffKind) => new() { Action = StepAction.Acknowledge, Entry = entry, HandoffKind = handoffKind };
 
-    public static Step Give(Hold hold, RedisLease lease, Waiter waiter, string? how, TaskCompletionSource<bool>? answer) =>
-        new() { What = Kind.Give, Hold = hold, Lease = lease, Waiter = waiter, How = how, Answer = answer };
+    public static Step Give(LockEntry entry, RedisLease lease, Waiter waiter, string? handoffKind, TaskCompletionSource<bool>? releaseResult) =>
+        new() { Action = StepAction.Give, Entry = entry, Lease = lease, Waiter = waiter, HandoffKind = handoffKind, ReleaseResult = releaseResult };
 
-    public static Step FetchTokens(Hold hold, int tokens) => new() { Hold = hold, Tokens = tokens };
+    public static Step FetchTokens(LockEntry entry, int tokens) => new() { Entry = entry, Tokens = tokens };
 
-    public static Step Release(Hold hold, TaskCompletionSource<bool>? answer) =>
-        new() { What = Kind.Release, Hold = hold, Answer = answer };
+    public static Step Release(LockEntry entry, TaskCompletionSource<bool>? releaseResult) =>
+        new() { Action = StepAction.Release, Entry = entry, ReleaseResult = releaseResult };
 }

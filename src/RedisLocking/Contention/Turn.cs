@@ -10,12 +10,12 @@ namespace RedisLocking.Contention;
 internal struct Turn
 {
     // A handoff to another process takes two round trips, so with enough local callers, handoffs take a ninth of the time.
-    private const int RoundTrips = 16;
+    private const int MaxRoundTrips = 16;
 
-    private TimeSpan _budgetEnds;
-    private TimeSpan _ends;
+    private TimeSpan _budgetEndsAt;
+    private TimeSpan _endsAt;
     private TimeSpan _releasedAt;
-    private int _callersLeft;
+    private int _remainingCallers;
 
     /// <summary>The duration of the last call that acquired or extended the entry.</summary>
     private TimeSpan _roundTrip;
@@ -27,25 +27,25 @@ internal struct Turn
     /// Returns whether the entry can pass to a local waiter even though another process is waiting. If the budget has expired, a
     /// reply is needed first.
     /// </summary>
-    public readonly bool MayPassAt(TimeSpan now) => HasBudgetAt(now) || LastsAt(now);
+    public readonly bool MayPassAt(TimeSpan now) => HasBudgetAt(now) || IsActiveAt(now);
 
     /// <summary>
     /// Returns whether a request should be sent concurrently with the lease that starts now, because a later request would delay the next caller.
     /// </summary>
-    public readonly bool NeedsAnswerAt(TimeSpan now) => LastsAt(now) && now + _roundTrip >= _budgetEnds && _budgetEnds < _ends;
+    public readonly bool NeedsReplyAt(TimeSpan now) => IsActiveAt(now) && now + _roundTrip >= _budgetEndsAt && _budgetEndsAt < _endsAt;
 
     /// <summary>Records that Redis granted the lock to a request that was sent at <paramref name="sent"/>.</summary>
     public void OnGranted(LockKind kind, TimeSpan sent, TimeSpan now)
     {
         _roundTrip = now - sent;
-        _budgetEnds = sent + kind.LocalPassBudget;
+        _budgetEndsAt = sent + kind.LocalPassBudget;
     }
 
     /// <summary>Starts a turn for the waiting callers. Called for the entry's first lease, and whenever no other process is waiting.</summary>
     public void Begin(LockKind kind, int callers, TimeSpan now)
     {
-        _ends = now + Min(RoundTrips * _roundTrip, kind.MaxTurn);
-        _callersLeft = callers;
+        _endsAt = now + Min(MaxRoundTrips * _roundTrip, kind.MaxTurn);
+        _remainingCallers = callers;
     }
 
     /// <summary>Records that Redis still had the entry when it ran a request that was sent at <paramref name="sent"/>.</summary>
@@ -58,23 +58,23 @@ internal struct Turn
             Begin(kind, callers, now);
             ExtendBudget(confirmedUntil);
         }
-        else if (LastsAt(now))
+        else if (IsActiveAt(now))
         {
-            ExtendBudget(Min(confirmedUntil, _ends));
+            ExtendBudget(Min(confirmedUntil, _endsAt));
         }
     }
 
-    public void CountGrant() => _callersLeft = Math.Max(_callersLeft - 1, 0);
+    public void CountGrant() => _remainingCallers = Math.Max(_remainingCallers - 1, 0);
 
     public void OnReleased(TimeSpan now) => _releasedAt = now;
 
     /// <summary>Expires the budget, so that the next caller receives the entry only after another reply.</summary>
-    public void EndBudget() => _budgetEnds = TimeSpan.MinValue;
+    public void EndBudget() => _budgetEndsAt = TimeSpan.MinValue;
 
     public void End()
     {
-        _budgetEnds = TimeSpan.MinValue;
-        _callersLeft = 0;
+        _budgetEndsAt = TimeSpan.MinValue;
+        _remainingCallers = 0;
     }
 
     private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
@@ -82,11 +82,11 @@ internal struct Turn
     // Replies can arrive out of order, and an older one must not shorten the budget.
     private void ExtendBudget(TimeSpan end)
     {
-        if (end > _budgetEnds)
-            _budgetEnds = end;
+        if (end > _budgetEndsAt)
+            _budgetEndsAt = end;
     }
 
-    private readonly bool HasBudgetAt(TimeSpan time) => time < _budgetEnds;
+    private readonly bool HasBudgetAt(TimeSpan time) => time < _budgetEndsAt;
 
-    private readonly bool LastsAt(TimeSpan now) => _callersLeft > 0 && now < _ends;
+    private readonly bool IsActiveAt(TimeSpan now) => _remainingCallers > 0 && now < _endsAt;
 }

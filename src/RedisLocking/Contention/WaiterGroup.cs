@@ -43,13 +43,13 @@ internal sealed class WaiterGroup : ILocalQueue
     /// <summary>
     /// Gets whether a waiter is known to need a lock entry. If not, Redis might be granting one to each waiter, and a pass would add one too many.
     /// </summary>
-    public bool NeedsHold => !IsCovered || Coordinators.Last!.Value.IsQueued;
+    public bool NeedsEntry => !IsCovered || Coordinators.Last!.Value.IsQueued;
 
     /// <summary>
     /// Gets the arrival number of the first waiter, for <see cref="PermitTokens"/>. It's 0 for writers, because no other caller
     /// acquires the lock while a writer holds it.
     /// </summary>
-    public long NextArrival => Kind.HasSeveralHolders ? _waiters.First!.Arrival : 0;
+    public long NextArrival => Kind.AllowsMultipleHolders ? _waiters.First!.Arrival : 0;
 
     public LockName Name => _queue.Name;
 
@@ -76,6 +76,6 @@ internal sealed class WaiterGroup : ILocalQueue
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {
         if (_queue.TryRemove(this, waiter))
-            Kind.EndVictim(waiter, deadlock);
+            Kind.FailVictim(waiter, deadlock);
     }
 }

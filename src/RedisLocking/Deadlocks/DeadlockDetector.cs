@@ -25,7 +25,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private const double MaxBytesPerSecond = 8_000_000;
 
     // Waits that start or complete within this interval share a call.
-    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(25);
 
     // How often a provider that has no report reads the other reports while it watches for deadlocks.
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(500);
@@ -38,7 +38,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     private readonly Lock _gate = new();
     private readonly List<LongWait> _waits = [];
-    private long _added;
+    private long _lastWaitNumber;
     private TimeSpan _watchUntil;
     private bool _hasNewWaits;
     private bool _isRunning;
@@ -47,7 +47,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private ClockReading? _clock;
     private TimeSpan _refreshAt;
     private TimeSpan _watchAt;
-    private TimeSpan _pause = MinPause;
+    private TimeSpan _interval = MinInterval;
     private (int Index, TimeSpan Until) _fallback;
     private bool _hasReport;
     private bool _hasFailed;
@@ -62,7 +62,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         get
         {
             var quarter = host.Rules.SearchAfter!.Value / 4;
-            return quarter < WaitTimes.AskEvery ? quarter : WaitTimes.AskEvery;
+            return quarter < WaitTimes.PollInterval ? quarter : WaitTimes.PollInterval;
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     {
         lock (_gate)
         {
-            _waits.Add(new LongWait(waiter, held, (provider, ++_added)));
+            _waits.Add(new LongWait(waiter, held, (provider, ++_lastWaitNumber)));
             _hasNewWaits = true;
             if (_isRunning)
                 return;
@@ -108,7 +108,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
                 await SearchOrLogAsync(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            await Task.Delay(_pause, host.Clock.Provider).ConfigureAwait(false);
+            await Task.Delay(_interval, host.Clock.Provider).ConfigureAwait(false);
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private bool TryContinue(TimeSpan now, out LongWait[]? waits)
     {
         // While a victim's lock is being handed off, the other waits in its cycle don't have time for the regular interval.
-        var isDue = now >= _refreshAt || (_hasReport && Recent.IsHandingOver(now));
+        var isDue = now >= _refreshAt || (_hasReport && Recent.IsInHandoff(now));
         lock (_gate)
         {
             var ended = _waits.RemoveAll(static wait => wait.HasEnded);
@@ -144,7 +144,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
         catch (StoreFailure failure)
         {
-            Array.ForEach(waits, wait => wait.Spare());
+            Array.ForEach(waits, wait => wait.ClearVictim());
             _hasReport = false; // The report expires by its TTL.
             _clock = null;
             _fallback = ((_fallback.Index + 1) % stores.Count, host.Clock.Now + FallbackTime);
@@ -157,28 +157,28 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     private async Task SearchAsync(ReportStore store, LongWait[] waits)
     {
-        Dictionary<WaitRecord, LongWait> own = [];
+        Dictionary<WaitRecord, LongWait> localWaits = [];
         if (_hasReport || Array.Exists(waits, wait => wait.HasLeases))
         {
             _clock ??= (await store.ReadAsync().ConfigureAwait(false)).Clock;
-            own = Describe(waits, _clock.Value);
+            localWaits = Describe(waits, _clock.Value);
         }
 
-        if (own.Count == 0 && !_hasReport && !MustWatch())
+        if (localWaits.Count == 0 && !_hasReport && !MustWatch())
             return;
 
         _watchAt = host.Clock.Now + WatchInterval;
-        var reply = await store.ExchangeAsync(provider, [.. own.Keys], (2 * _pause) + Grace).ConfigureAwait(false);
-        _hasReport = own.Count > 0;
+        var reply = await store.ExchangeAsync(provider, [.. localWaits.Keys], (2 * _interval) + Grace).ConfigureAwait(false);
+        _hasReport = localWaits.Count > 0;
         _clock = reply.Clock;
-        _pause = MinPause + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
+        _interval = MinInterval + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
         var now = reply.Clock.ServerTime;
-        WaitRecord[] records = [.. own.Keys, .. reply.Waits];
-        var all = WaitGraph.FindCycles(records, now);
-        Recent.Add(records, all, now, reply.Clock.Sent);
-        var cycles = all.FindAll(cycle => own.ContainsKey(cycle.Victim));
-        foreach (var wait in waits.Except(cycles.Select(cycle => own[cycle.Victim])))
-            wait.Spare();
+        WaitRecord[] records = [.. localWaits.Keys, .. reply.Waits];
+        var allCycles = WaitGraph.FindCycles(records, now);
+        Recent.Add(records, allCycles, now, reply.Clock.Sent);
+        var cycles = allCycles.FindAll(cycle => localWaits.ContainsKey(cycle.Victim));
+        foreach (var wait in waits.Except(cycles.Select(cycle => localWaits[cycle.Victim])))
+            wait.ClearVictim();
         foreach (var cycle in cycles)
         {
             if (cycle.Due > now)
@@ -188,7 +188,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
                     _refreshAt = localDue;
             }
 
-            own[cycle.Victim].Choose(cycle, now);
+            localWaits[cycle.Victim].MarkAsVictim(cycle, now);
         }
     }
 
@@ -201,17 +201,17 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     private Dictionary<WaitRecord, LongWait> Describe(LongWait[] waits, ClockReading clock)
     {
-        Dictionary<WaitRecord, LongWait> own = [];
+        Dictionary<WaitRecord, LongWait> localWaits = [];
         var now = host.Clock.Now;
-        var holds = 0;
-        for (var index = 0; index < waits.Length && holds < MaxHoldsPerReport; index++)
+        var leaseCount = 0;
+        for (var index = 0; index < waits.Length && leaseCount < MaxHoldsPerReport; index++)
         {
             if (waits[index].Describe(clock, now) is not { } record)
                 continue;
-            own.Add(record, waits[index]);
-            holds += record.Holds.Count;
+            localWaits.Add(record, waits[index]);
+            leaseCount += record.Holds.Count;
         }
 
-        return own;
+        return localWaits;
     }
 }

@@ -15,13 +15,13 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     private TimeSpan? _due;
     private bool _isCounted;
 
-    public bool HasEnded => waiter.HasEnded;
+    public bool HasEnded => waiter.IsCompleted;
 
     /// <summary>
     /// Gets whether the waiter holds any leases. It's false if the async flow has only leases from other providers, or if it's
     /// waiting for the first of multiple locks.
     /// </summary>
-    public bool HasLeases => held.Length > 0 || waiter.Queue.Describe(waiter) is { Taken.Length: > 0 };
+    public bool HasLeases => held.Length > 0 || waiter.Queue.Describe(waiter) is { Acquired.Length: > 0 };
 
     /// <summary>Creates the record for the report. Returns null if the waiter holds no locks or isn't known to be blocked by another holder.</summary>
     /// <param name="clock">A reading of the Redis clock.</param>
@@ -38,22 +38,22 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         {
             _queue = queue;
             _isCounted = false;
-            _since = clock.Latest(blocked.Taken is [.., var last] ? last.GrantedAt : waiter.Began);
-            _due = WaitRecord.DueAfter(waiter.Wait) is { } after ? clock.Earliest(waiter.Began + after) : null;
+            _since = clock.Latest(blocked.Acquired is [.., var last] ? last.GrantedAt : waiter.StartedAt);
+            _due = WaitRecord.DueAfter(waiter.Wait) is { } after ? clock.Earliest(waiter.StartedAt + after) : null;
         }
 
-        var holds = WaitRecord.StillHeld([.. held, .. blocked.Taken], queue.Name, blocked.ReaderId);
-        return holds.Length == 0 ? null : new WaitRecord
+        var heldLocks = WaitRecord.StillHeld([.. held, .. blocked.Acquired], queue.Name, blocked.ReaderId);
+        return heldLocks.Length == 0 ? null : new WaitRecord
         {
             Id = id,
             Name = queue.Name,
             Permits = blocked.Permits,
             IsUpgrade = blocked.ReaderId is not null,
-            Holds = holds,
+            Holds = heldLocks,
             Since = _since,
             Confirmed = clock.Earliest(now),
             Rule = queue.Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
-            IsTry = waiter.OnConflict == OnConflict.ReturnNull || waiter.GivesWay,
+            IsTry = waiter.OnConflict == OnConflict.ReturnNull || waiter.IsPreferredVictim,
             Due = _due,
             Owner = waiter.Terms.Owner,
         };
@@ -62,7 +62,7 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     /// <summary>Makes the most recently described wait the victim of a cycle, and aborts it if the cycle is due.</summary>
     /// <param name="cycle">The cycle.</param>
     /// <param name="now">The current time on the Redis clock.</param>
-    public void Choose(WaitCycle cycle, TimeSpan now)
+    public void MarkAsVictim(WaitCycle cycle, TimeSpan now)
     {
         var queue = _queue!;
         void Abort() => queue.Abort(waiter, cycle.ToException(now));
@@ -81,5 +81,5 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     }
 
     /// <summary>Lets the wait time out normally, because it's no longer known to be a victim.</summary>
-    public void Spare() => waiter.BeforeTimeout = null;
+    public void ClearVictim() => waiter.BeforeTimeout = null;
 }

@@ -16,7 +16,7 @@ internal static class WaitReport
         ["version"] = Version,
         ["machine"] = waits[0].Machine,
         ["pid"] = waits[0].ProcessId,
-        ["confirmed"] = Microseconds(waits[0].Confirmed),
+        ["confirmed"] = ToMicroseconds(waits[0].Confirmed),
         ["waits"] = new JsonArray([.. waits.Select(Write)]),
     }.ToJsonString();
 
@@ -32,7 +32,7 @@ internal static class WaitReport
                 ? [.. report.GetProperty("waits").EnumerateArray().Select(wait => Read(provider, report, wait))]
                 : [];
         }
-        catch (Exception damaged) when (damaged is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException)
+        catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException)
         {
             return [];
         }
@@ -44,40 +44,40 @@ internal static class WaitReport
         ["lock"] = wait.Name.Value,
         ["permits"] = wait.Permits,
         ["upgrade"] = wait.IsUpgrade,
-        ["since"] = Microseconds(wait.Since),
+        ["since"] = ToMicroseconds(wait.Since),
         ["quick"] = wait.Rule == VictimRule.Quick,
         ["try"] = wait.IsTry,
-        ["due"] = wait.Due is { } due ? Microseconds(due) : null,
+        ["due"] = wait.Due is { } due ? ToMicroseconds(due) : null,
         ["owner"] = wait.Owner,
-        ["holds"] = new JsonArray([.. wait.Holds.Select(hold => new JsonObject { ["lock"] = hold.Name.Value, ["token"] = hold.Token })]),
+        ["holds"] = new JsonArray([.. wait.Holds.Select(entry => new JsonObject { ["lock"] = entry.Name.Value, ["token"] = entry.Token })]),
     };
 
     private static WaitRecord Read(string provider, JsonElement report, JsonElement wait) => new()
     {
         Id = (provider, wait.GetProperty("id").GetInt64()),
-        Name = NameIn(wait),
+        Name = ReadLockName(wait),
         Permits = wait.GetProperty("permits").GetInt32(),
         IsUpgrade = wait.GetProperty("upgrade").GetBoolean(),
         Since = TimeSpan.FromMicroseconds(wait.GetProperty("since").GetInt64()),
-        Rule = RuleOf(wait),
+        Rule = ReadRule(wait),
         IsTry = wait.TryGetProperty("try", out var isTry) && isTry.GetBoolean(),
         Due = wait.TryGetProperty("due", out var due) && due.ValueKind != JsonValueKind.Null ? TimeSpan.FromMicroseconds(due.GetInt64()) : null,
         Owner = wait.GetProperty("owner").GetString(),
-        Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(hold => (NameIn(hold), hold.GetProperty("token").GetInt64()))],
+        Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(entry => (ReadLockName(entry), entry.GetProperty("token").GetInt64()))],
         Confirmed = TimeSpan.FromMicroseconds(report.GetProperty("confirmed").GetInt64()),
         Machine = report.GetProperty("machine").GetString() ?? "",
         ProcessId = report.GetProperty("pid").GetInt32(),
     };
 
     // Older library versions don't write or read "quick", "try" and "due".
-    private static VictimRule RuleOf(JsonElement wait)
+    private static VictimRule ReadRule(JsonElement wait)
     {
         if (!wait.TryGetProperty("quick", out var quick))
             return VictimRule.Youngest;
         return quick.GetBoolean() ? VictimRule.Quick : VictimRule.Late;
     }
 
-    private static LockName NameIn(JsonElement parent) => new(parent.GetProperty("lock").GetString()!);
+    private static LockName ReadLockName(JsonElement parent) => new(parent.GetProperty("lock").GetString()!);
 
-    private static long Microseconds(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMicrosecond;
+    private static long ToMicroseconds(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMicrosecond;
 }

@@ -107,9 +107,9 @@ public static class RedisLockingServiceCollectionExtensions
         Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        var name = key is null ? Options.Options.DefaultName : OptionsName.Of(key);
+        var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
         configure(services.AddOptions<RedisLockOptions>(name)
-            .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.Runs(services))
+            .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.IsDevelopment(services))
             .AddSettingsMonitor()
             .ValidateOnStart());
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));

@@ -14,11 +14,11 @@ internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detach
 {
     public override bool IsSharedInProcess => false;
 
-    public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new AttachedLease(detached, hold);
+    public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new AttachedLease(detached, entry);
 
     public override MinHoldEnd? FindMinHoldEnd(RedisLease lease) => detached.MinHoldEnd;
 
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) => inner.PinAsync(keys, leaseId, ttl);
 
-    public override Condition? PinnedBy(LockKeys keys, string leaseId) => inner.PinnedBy(keys, leaseId);
+    public override Condition? GetPinCondition(LockKeys keys, string leaseId) => inner.GetPinCondition(keys, leaseId);
 }

@@ -6,18 +6,18 @@ namespace RedisLocking.DetachedLeases;
 /// <summary>
 /// Represents a detached lease that this process renews. It keeps the ID and fencing token of its handle, and detaching it returns the same handle.
 /// </summary>
-internal sealed class AttachedLease(RedisDetachedLease detached, Hold hold) : RedisLease(hold, detached.FencingToken, pass: 0)
+internal sealed class AttachedLease(RedisDetachedLease detached, LockEntry entry) : RedisLease(entry, detached.FencingToken, pass: 0)
 {
     // Otherwise, the handle could renew or hold the lease again while its release is in flight.
     public override bool ReleasesInBackground => false;
 
     protected override async ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl)
     {
-        DetachedTtl.ThrowIfGivenAgain(ttl, Hold.Ttl);
+        DetachedTtl.ThrowIfDifferent(ttl, Entry.Ttl);
 
         // Renew first, so that the handle gets the full TTL.
         if (await detached.RenewAsync().ConfigureAwait(false))
             return new Detachment(detached.Grant, detached);
-        throw LossCause.Refused.ToException(Name);
+        throw LossCause.Rejected.ToException(Name);
     }
 }

@@ -43,7 +43,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable("checked", failure);
+            throw CreateUnavailableException("checked", failure);
         }
     }
 
@@ -69,7 +69,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
                 services.MinHolds.Sweep(kind.Store, keys, LeaseId, end);
             else if (failure.MayHaveRun)
                 services.Sweep(kind.Store, keys, LeaseId);
-            throw Unavailable("released", failure);
+            throw CreateUnavailableException("released", failure);
         }
     }
 
@@ -87,10 +87,10 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     private Task<bool> SendReleaseAsync()
     {
         if (MinHoldEnd is { } end)
-            return kind.Store.LeaveAtAsync(keys, LeaseId, end);
+            return kind.Store.ReleaseWithMinHoldAsync(keys, LeaseId, end);
         var call = new DetachedCall(keys, LeaseId, default, services.Host.Clock);
         kind.Store.Releases.Send(call);
-        return call.Answer;
+        return call.Result;
     }
 
     /// <summary>Renews the lease. Returns the time at which the call was sent, or null if Redis no longer has the lease.</summary>
@@ -100,17 +100,17 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         kind.Store.Renewals.Send(call);
         try
         {
-            var isRenewed = await call.Answer.ConfigureAwait(false);
+            var isRenewed = await call.Result.ConfigureAwait(false);
             Metrics.Renewed(kind.Name, isRenewed ? LockResults.Renewed : LockResults.Refused);
             return isRenewed ? call.Sent : null;
         }
         catch (StoreFailure failure)
         {
             Metrics.Renewed(kind.Name, LockResults.Unavailable);
-            throw Unavailable("renewed", failure);
+            throw CreateUnavailableException("renewed", failure);
         }
     }
 
-    private LockUnavailableException Unavailable(string what, StoreFailure failure) =>
-        new(Name, $"The detached lease of lock '{Name}' could not be {what}, and it is unknown whether it still exists: {failure.Message}.", failure);
+    private LockUnavailableException CreateUnavailableException(string operation, StoreFailure failure) =>
+        new(Name, $"The detached lease of lock '{Name}' could not be {operation}, and it is unknown whether it still exists: {failure.Message}.", failure);
 }

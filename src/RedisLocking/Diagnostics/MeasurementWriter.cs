@@ -13,8 +13,8 @@ internal sealed class MeasurementWriter
     private readonly TelemetryQueue _queue = new();
     private Dictionary<(Instrument<long> Counter, MeasurementTags Tags), long> _sums = [];
 
-    /// <inheritdoc cref="TelemetryQueue.EmptiedAsync"/>
-    public Task FlushAsync() => _queue.EmptiedAsync();
+    /// <inheritdoc cref="TelemetryQueue.WaitUntilEmptyAsync"/>
+    public Task FlushAsync() => _queue.WaitUntilEmptyAsync();
 
     public void Add(Instrument<long> counter, long count, MeasurementTags tags)
     {

@@ -22,10 +22,10 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
 
     public override string Description => "an election";
 
-    public override RedisLease NewLease(Hold hold, FencingToken token, int pass)
+    public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass)
     {
-        hold.MarkPinned();
-        return new RedisLeadership(this, hold, token);
+        entry.MarkPinned();
+        return new RedisLeadership(this, entry, token);
     }
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
@@ -36,10 +36,10 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
 
     /// <summary>Proclaims a value. Returns false if Redis no longer has the lock entry.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
-    public Task<bool> ProclaimAsync(Hold hold, FencingToken token, long revision, string value) =>
-        ProclaimAsync(hold.Keys, hold.Id, token, hold.Ttl, revision, value);
+    public Task<bool> ProclaimAsync(LockEntry entry, FencingToken token, long revision, string value) =>
+        ProclaimAsync(entry.Keys, entry.Id, token, entry.Ttl, revision, value);
 
-    /// <summary>Proclaims a value for a lease ID. A detached lease passes the revision that <see cref="NumberAsync"/> returned.</summary>
+    /// <summary>Proclaims a value for a lease ID. A detached lease passes the revision that <see cref="ReserveRevisionAsync"/> returned.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value)
     {
@@ -51,28 +51,28 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// Reserves the revision for a proclamation by a detached lease, which any process can make. Returns 0 if Redis no longer has the lease.
     /// </summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
-    public async Task<long> NumberAsync(LockKeys keys, string leaseId, TimeSpan ttl)
+    public async Task<long> ReserveRevisionAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.Milliseconds(ttl)];
-        return (long)await Scripts.RunAsync(ElectionScripts.Number, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        return (long)await Scripts.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
     }
 
     /// <summary>Returns the current leader, or null if there's none.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond, or the name is in use for a different lock type.</exception>
-    public async Task<Proclamation?> LookAsync(LockKeys keys)
+    public async Task<Proclamation?> ReadLeaderAsync(LockKeys keys)
     {
-        var told = (RedisResult[])(await Scripts.RunAsync(ElectionScripts.Look, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false))!;
-        if (told is not [var token, var since, var revision, var value])
+        var reply = (RedisResult[])(await Scripts.RunAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false))!;
+        if (reply is not [var token, var since, var revision, var value])
             return null;
 
-        var leader = new LeaderInfo((string)value!, new FencingToken(Number(token)), DateTimeOffset.FromUnixTimeMilliseconds(Number(since)));
-        return new Proclamation(leader, Number(revision));
+        var leader = new LeaderInfo((string)value!, new FencingToken(ParseInt64(token)), DateTimeOffset.FromUnixTimeMilliseconds(ParseInt64(since)));
+        return new Proclamation(leader, ParseInt64(revision));
     }
 
-    /// <summary>Creates the exception that a caller receives if <see cref="LookAsync"/> fails.</summary>
-    public static LockUnavailableException LookFailed(LockName name, StoreFailure failure) => failure.OfLock is { } rest
-        ? new LockUnavailableException(name, $"Lock '{name}' {rest}.", failure) { IsOtherKind = failure.IsOtherKind }
+    /// <summary>Creates the exception that a caller receives if <see cref="ReadLeaderAsync"/> fails.</summary>
+    public static LockUnavailableException CreateReadException(LockName name, StoreFailure failure) => failure.LockProblem is { } problem
+        ? new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure) { IsOtherKind = failure.IsOtherKind }
         : new LockUnavailableException(name, $"The leader of election '{name}' is unknown: {failure.Message}.", failure);
 
-    private static long Number(RedisResult field) => long.Parse((string)field!, CultureInfo.InvariantCulture);
+    private static long ParseInt64(RedisResult field) => long.Parse((string)field!, CultureInfo.InvariantCulture);
 }

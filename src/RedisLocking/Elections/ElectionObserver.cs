@@ -16,9 +16,9 @@ internal sealed class ElectionObserver
     private bool _hasOffered;
 
     /// <summary>
-    /// Waits for the next state, which is null if there's no leader. After <see cref="End"/>, throws the exception that was passed to it.
+    /// Waits for the next state, which is null if there's no leader. After <see cref="Fail"/>, throws the exception that was passed to it.
     /// </summary>
-    public async ValueTask<Proclamation?> TakeAsync(CancellationToken cancellationToken)
+    public async ValueTask<Proclamation?> ReadAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -46,7 +46,7 @@ internal sealed class ElectionObserver
     }
 
     /// <summary>Makes the caller receive an exception instead of any further states.</summary>
-    public void End(Exception failure)
+    public void Fail(Exception failure)
     {
         _latest.Writer.TryComplete(failure);
         _latest.Reader.TryRead(out _);

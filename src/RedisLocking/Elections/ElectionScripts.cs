@@ -9,11 +9,11 @@ internal static class ElectionScripts
 {
     public static readonly RedisScript Pin = RedisScript.Load("Mutexes/pin.lua", "Elections/keep.lua");
 
-    public static readonly RedisScript Number = RedisScript.Load("Elections/number.lua");
+    public static readonly RedisScript ReserveRevision = RedisScript.Load("Elections/number.lua");
 
     public static readonly RedisScript Proclaim = RedisScript.Load("Elections/proclaim.lua");
 
-    public static readonly RedisScript Look = RedisScript.Load("Elections/look.lua");
+    public static readonly RedisScript ReadLeader = RedisScript.Load("Elections/look.lua");
 
     /// <summary>Returns the scripts for the specified restart hold-off.</summary>
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
@@ -22,7 +22,7 @@ internal static class ElectionScripts
         Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", "Elections/kind.lua"),
         Release = RedisScript.LoadGranting(holdOff, "Mutexes/release.lua", "Elections/withdraw.lua"),
         Renew = RedisScript.Load("Elections/renew.lua"),
-        Ask = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", "Elections/kind.lua"),
+        Poll = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", "Elections/kind.lua"),
         Detach = RedisScript.Load("Mutexes/detach.lua", "Elections/entrust.lua"),
         TakesLeader = true,
     };

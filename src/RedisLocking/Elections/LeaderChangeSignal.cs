@@ -15,8 +15,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
-    private readonly CancellationTokenSource _ended = new();
-    private TaskCompletionSource _woken = New();
+    private readonly CancellationTokenSource _disposed = new();
+    private TaskCompletionSource _woken = CreateSignal();
     private IConnectionMultiplexer? _subscribedOn;
     private IConnectionMultiplexer? _triedOn;
     private Task? _watched;
@@ -32,7 +32,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         var woken = Volatile.Read(ref _woken);
         if (woken.Task.IsCompleted)
         {
-            woken = New();
+            woken = CreateSignal();
             Volatile.Write(ref _woken, woken);
         }
 
@@ -43,11 +43,11 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         return woken.Task;
     }
 
-    /// <summary>Completes the task from <see cref="NextAsync"/> after <paramref name="span"/>, if that's shorter than the interval.</summary>
-    public void WakeIn(TimeSpan span)
+    /// <summary>Completes the task from <see cref="NextAsync"/> after <paramref name="delay"/>, if that's shorter than the interval.</summary>
+    public void WakeIn(TimeSpan delay)
     {
-        if (span < Interval)
-            wheel.Schedule(this, clock.Now + span);
+        if (delay < Interval)
+            wheel.Schedule(this, clock.Now + delay);
     }
 
     public void OnDue() => Wake();
@@ -59,8 +59,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         wheel.Cancel(this);
 
         // Remove the continuation on the connection's change task. Otherwise, it would keep this object alive until the next change.
-        await _ended.CancelAsync().ConfigureAwait(false);
-        _ended.Dispose();
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        _disposed.Dispose();
         Wake();
         if ((_subscribedOn ?? _triedOn) is { } multiplexer)
             await multiplexer.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             return;
 
         _watched = change;
-        _ = change.ContinueWith(_ => Wake(), _ended.Token, TaskContinuationOptions.None, TaskScheduler.Default);
+        _ = change.ContinueWith(_ => Wake(), _disposed.Token, TaskContinuationOptions.None, TaskScheduler.Default);
     }
 
     private async Task SubscribeAsync()
@@ -102,5 +102,5 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
 
     private void OnMessage(RedisChannel from, RedisValue message) => Wake();
 
-    private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -48,7 +48,7 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
 
     /// <summary>Fails all observers, because the provider is being disposed.</summary>
     public void Close() =>
-        End(Observers(), () => new LockUnavailableException(keys.Name, $"The provider was closed while election '{keys.Name}' was observed."));
+        FailObservers(GetObservers(), () => new LockUnavailableException(keys.Name, $"The provider was closed while election '{keys.Name}' was observed."));
 
     /// <summary>Subscribes, reads the leader until no observers remain, and then unsubscribes.</summary>
     public async Task RunAsync()
@@ -60,24 +60,24 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         {
             // Get the task before reading, so that any change or observer that this read misses completes the task.
             var next = await signal.NextAsync().ConfigureAwait(false);
-            if (Observers() is not [_, ..] observers)
+            if (GetObservers() is not [_, ..] observers)
                 return;
 
-            await LookAsync(observers).ConfigureAwait(false);
+            await ReadAsync(observers).ConfigureAwait(false);
             await next.ConfigureAwait(false);
         }
     }
 
-    private async Task LookAsync(ElectionObserver[] observers)
+    private async Task ReadAsync(ElectionObserver[] observers)
     {
         try
         {
-            var state = await kind.LookAsync(keys).ConfigureAwait(false);
+            var state = await kind.ReadLeaderAsync(keys).ConfigureAwait(false);
             _isOutageLogged = false;
             foreach (var observer in observers)
                 observer.Offer(state);
         }
-        catch (StoreFailure outage) when (outage.OfLock is null)
+        catch (StoreFailure outage) when (outage.LockProblem is null)
         {
             foreach (var observer in observers)
                 observer.Withdraw();
@@ -89,21 +89,21 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         }
         catch (Exception failure)
         {
-            End(observers, () => failure is StoreFailure ofLock ? ElectionKind.LookFailed(keys.Name, ofLock) : failure);
+            FailObservers(observers, () => failure is StoreFailure storeFailure ? ElectionKind.CreateReadException(keys.Name, storeFailure) : failure);
         }
     }
 
     // Create a separate exception for each observer, because throwing an exception modifies its stack trace.
-    private void End(ElectionObserver[] observers, Func<Exception> newFailure)
+    private void FailObservers(ElectionObserver[] observers, Func<Exception> createFailure)
     {
         foreach (var observer in observers)
         {
-            observer.End(newFailure());
+            observer.Fail(createFailure());
             Remove(observer);
         }
     }
 
-    private ElectionObserver[] Observers()
+    private ElectionObserver[] GetObservers()
     {
         lock (_gate)
             return [.. _observers];

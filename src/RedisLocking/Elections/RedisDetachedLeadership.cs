@@ -14,11 +14,11 @@ internal sealed class RedisDetachedLeadership(DetachedGrant grant, ElectionKind 
 
     public async ValueTask<bool> ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
+        LeaderValue.Validate(value);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            var revision = await _election.NumberAsync(Keys, LeaseId, Ttl).ConfigureAwait(false);
+            var revision = await _election.ReserveRevisionAsync(Keys, LeaseId, Ttl).ConfigureAwait(false);
             return revision > 0 && await _election.ProclaimAsync(Keys, LeaseId, FencingToken, Ttl, revision, value).ConfigureAwait(false);
         }
         catch (StoreFailure failure)

@@ -22,11 +22,11 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
         await kind.Host.Background.WaitAsync(Name, cancellationToken).ConfigureAwait(false);
         try
         {
-            return (await kind.LookAsync(candidate.Keys).ConfigureAwait(false))?.Leader;
+            return (await kind.ReadLeaderAsync(candidate.Keys).ConfigureAwait(false))?.Leader;
         }
         catch (StoreFailure failure)
         {
-            throw ElectionKind.LookFailed(Name, failure);
+            throw ElectionKind.CreateReadException(Name, failure);
         }
     }
 
@@ -40,8 +40,8 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
             var sequence = new LeadershipSequence();
             while (true)
             {
-                var state = await observer.TakeAsync(cancellationToken).ConfigureAwait(false);
-                if (sequence.Look(state) is { } change)
+                var state = await observer.ReadAsync(cancellationToken).ConfigureAwait(false);
+                if (sequence.Update(state) is { } change)
                     yield return change;
             }
         }
@@ -53,17 +53,17 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
 
     protected override async ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var asked = new CampaignWait(wait, kind.Host.Clock.Provider);
+        var campaignWait = new CampaignWait(wait, kind.Host.Clock.Provider);
         while (true)
         {
-            if (await candidate.TryAcquireAsync(asked.Left, cancellationToken).ConfigureAwait(false) is not RedisLeadership leadership)
+            if (await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false) is not RedisLeadership leadership)
                 return null;
             try
             {
                 if (await leadership.TryProclaimAsync(value).ConfigureAwait(false) && leadership.IsLive)
                     return leadership;
             }
-            catch (LockUnavailableException failure) when (asked.Left != TimeSpan.Zero && candidate.WaitsOut(failure))
+            catch (LockUnavailableException failure) when (campaignWait.Remaining != TimeSpan.Zero && candidate.ContinuesWaitingAfter(failure))
             {
                 // The next attempt waits until Redis is available.
             }

@@ -9,19 +9,19 @@ namespace RedisLocking.Elections;
 internal class RedisLeadership : RedisLease, ILeadership, IScheduled
 {
     // A leader acts on behalf of all candidates, so it checks its key this often instead of detecting a deleted key only at its next renewal.
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly ElectionKind _kind;
     private readonly Lock _gate = new();
-    private long _revisions;
-    private (long Revision, string Value) _told = (0, "");
+    private long _lastRevision;
+    private (long Revision, string Value) _proclaimed = (0, "");
     private WheelLinks _links;
 
-    public RedisLeadership(ElectionKind kind, Hold hold, FencingToken token)
-        : base(hold, token, pass: 0)
+    public RedisLeadership(ElectionKind kind, LockEntry entry, FencingToken token)
+        : base(entry, token, pass: 0)
     {
         _kind = kind;
-        LookLater();
+        ScheduleCheck();
     }
 
     public string Value
@@ -29,17 +29,17 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         get
         {
             lock (_gate)
-                return _told.Value;
+                return _proclaimed.Value;
         }
     }
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    void IScheduled.OnDue() => _ = LookAsync();
+    void IScheduled.OnDue() => _ = CheckAsync();
 
     public ValueTask ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
+        LeaderValue.Validate(value);
         return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled(cancellationToken) : ProclaimOrThrowAsync(value);
     }
 
@@ -48,10 +48,10 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
     public async ValueTask<bool> TryProclaimAsync(string value)
     {
         // Each call gets a higher revision, so the value of the last call wins regardless of the order in which the calls reach Redis.
-        var revision = Interlocked.Increment(ref _revisions);
+        var revision = Interlocked.Increment(ref _lastRevision);
         try
         {
-            if (!await _kind.ProclaimAsync(Hold, FencingToken, revision, value).ConfigureAwait(false))
+            if (!await _kind.ProclaimAsync(Entry, FencingToken, revision, value).ConfigureAwait(false))
                 return false;
         }
         catch (StoreFailure failure)
@@ -62,8 +62,8 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
 
         lock (_gate)
         {
-            if (revision > _told.Revision)
-                _told = (revision, value);
+            if (revision > _proclaimed.Revision)
+                _proclaimed = (revision, value);
         }
 
         return true;
@@ -71,33 +71,33 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
 
     protected override void OnEnded(bool lost)
     {
-        Hold.Host.Wheel.Cancel(this);
+        Entry.Host.Wheel.Cancel(this);
         base.OnEnded(lost);
     }
 
     // The check is read-only. A renewal would modify the key, which would abort a guarded transaction that watches it.
-    private async Task LookAsync()
+    private async Task CheckAsync()
     {
-        if (!IsHeld || Hold.HasEnded)
+        if (!IsHeld || Entry.HasEnded)
             return;
         try
         {
             // If the lease is missing, the renewal is rejected, which marks the lease as lost.
-            if (await _kind.Scripts.CheckAsync(Hold.Keys, Hold.Id).ConfigureAwait(false) < 0)
-                Hold.RenewSoon();
+            if (await _kind.Scripts.CheckAsync(Entry.Keys, Entry.Id).ConfigureAwait(false) < 0)
+                Entry.RenewSoon();
         }
         catch (StoreFailure)
         {
             // The state is unknown until the next check or renewal.
         }
 
-        LookLater();
+        ScheduleCheck();
     }
 
-    private void LookLater()
+    private void ScheduleCheck()
     {
-        if (IsHeld && !Hold.HasEnded)
-            Hold.Host.Wheel.Schedule(this, Hold.Host.Clock.Now + BetweenLooks);
+        if (IsHeld && !Entry.HasEnded)
+            Entry.Host.Wheel.Schedule(this, Entry.Host.Clock.Now + CheckInterval);
     }
 
     private async ValueTask ProclaimOrThrowAsync(string value)
@@ -110,14 +110,14 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         await ConfirmAsync().ConfigureAwait(false);
         ThrowIfLost();
         throw new LockLostException(
-            Name, $"The leadership of election '{Name}' is lost: {LossCause.Refused.Why}. Another candidate might be the leader.");
+            Name, $"The leadership of election '{Name}' is lost: {LossCause.Rejected.Description}. Another candidate might be the leader.");
     }
 
     private async Task ConfirmAsync()
     {
         try
         {
-            await Hold.PinAsync().ConfigureAwait(false);
+            await Entry.PinAsync().ConfigureAwait(false);
         }
         catch (StoreFailure)
         {

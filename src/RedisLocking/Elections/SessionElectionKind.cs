@@ -12,18 +12,18 @@ namespace RedisLocking.Elections;
 /// </summary>
 internal sealed class SessionElectionKind(RedisSession session, LockStore store, ContentionServices services) : ElectionKind(store, services)
 {
-    public override Hold? Session => session.Hold;
+    public override LockEntry? Session => session.Entry;
 
-    public override RedisLease NewLease(Hold hold, FencingToken token, int pass)
+    public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass)
     {
-        hold.MarkPinned();
-        return new SessionLeadership(this, hold, token, session.OnLeaseLost);
+        entry.MarkPinned();
+        return new SessionLeadership(this, entry, token, session.OnLeaseLost);
     }
 
-    public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => throw SessionText.NotDetachable(hold.Keys.Name);
+    public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => throw SessionText.NotDetachable(entry.Keys.Name);
 
-    private sealed class SessionLeadership(ElectionKind kind, Hold hold, FencingToken token, Action<RedisLease> onLost)
-        : RedisLeadership(kind, hold, token)
+    private sealed class SessionLeadership(ElectionKind kind, LockEntry entry, FencingToken token, Action<RedisLease> onLost)
+        : RedisLeadership(kind, entry, token)
     {
         protected override void OnEnded(bool lost)
         {

@@ -12,46 +12,46 @@ namespace RedisLocking.HoldOffs;
 /// first use. To share the work between processes, each process calls the first and last slot of a block, and only a process that starts the hold-off
 /// in one of them processes the rest of that block.
 /// </remarks>
-internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan operationDeadline)
+internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan operationDeadline)
 {
     private const int BlockSize = 64;
 
     // The calls for this many blocks keep a server busy for about 10 ms, which delays other calls.
-    private const int BlocksAtOnce = 4;
+    private const int MaxConcurrentBlocks = 4;
 
     // The minimum time between two passes over the slots, because resharding starts one new hold-off after another.
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPassInterval = TimeSpan.FromSeconds(1);
 
-    private readonly RedisScript _firstUse = RedisScript.LoadGranting(length, "HoldOffs/firstuse.lua");
-    private readonly RedisScript _begin = RedisScript.LoadGranting(length, "HoldOffs/begin.lua");
+    private readonly RedisScript _firstUse = RedisScript.LoadGranting(duration, "HoldOffs/firstuse.lua");
+    private readonly RedisScript _begin = RedisScript.LoadGranting(duration, "HoldOffs/begin.lua");
     private readonly Lock _gate = new();
 
     /// <summary>The time at which this process last finished a pass over the slots, or <see cref="TimeSpan.MaxValue"/> during a pass.</summary>
-    private TimeSpan? _spreadUntil;
+    private TimeSpan? _lastPassEndedAt;
 
     /// <summary>Lets an unused server grant locks immediately.</summary>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken)
     {
         await runner.OpenAsync(runner.Clock.Now + operationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = BlocksAtOnce * BlockSize, CancellationToken = cancellationToken };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBlocks * BlockSize, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, runner.IsCluster() ? HashSlot.Count : 1, options, async (slot, stopped) =>
             await MarkAsync(slot).WaitAsync(stopped).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    /// <summary>Called when a Cluster slot has rejected an acquisition because <paramref name="left"/> of its hold-off remains.</summary>
-    public void OnRefused(TimeSpan left)
+    /// <summary>Called when a Cluster slot has rejected an acquisition because <paramref name="remaining"/> of its hold-off remains.</summary>
+    public void OnRejected(TimeSpan remaining)
     {
         var now = runner.Clock.Now;
         lock (_gate)
         {
-            var holdOffStartedAt = now - (length - left);
-            if (holdOffStartedAt <= _spreadUntil || now - Pause <= _spreadUntil)
+            var holdOffStartedAt = now - (duration - remaining);
+            if (holdOffStartedAt <= _lastPassEndedAt || now - MinPassInterval <= _lastPassEndedAt)
                 return;
-            _spreadUntil = TimeSpan.MaxValue;
+            _lastPassEndedAt = TimeSpan.MaxValue;
         }
 
-        _ = SpreadAsync();
+        _ = StartInAllSlotsAsync();
     }
 
     // Among thousands of calls, StackExchange.Redis 2.8 can fail to write one. Unlike a broken connection, that doesn't indicate a
@@ -68,9 +68,9 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
         }
     }
 
-    private async Task SpreadAsync()
+    private async Task StartInAllSlotsAsync()
     {
-        await Parallel.ForAsync(0, HashSlot.Count / BlockSize, new ParallelOptions { MaxDegreeOfParallelism = BlocksAtOnce }, async (block, _) =>
+        await Parallel.ForAsync(0, HashSlot.Count / BlockSize, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBlocks }, async (block, _) =>
         {
             var first = block * BlockSize;
             var started = await Task.WhenAll(BeginAsync(first), BeginAsync(first + BlockSize - 1)).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
                 await Task.WhenAll(Enumerable.Range(first + 1, BlockSize - 2).Select(BeginAsync)).ConfigureAwait(false);
         }).ConfigureAwait(false);
         lock (_gate)
-            _spreadUntil = runner.Clock.Now;
+            _lastPassEndedAt = runner.Clock.Now;
     }
 
     /// <summary>Starts the hold-off in a slot if it needs one, and returns whether this call started it.</summary>
@@ -97,6 +97,6 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
     private async Task<int> RunAsync(RedisScript script, int slot)
     {
         var deadline = runner.Clock.Now + operationDeadline;
-        return (int)await runner.RunAsync(script, cluster => [runner.Keys.TokenOfSlot(slot, cluster)], [], deadline).ConfigureAwait(false);
+        return (int)await runner.RunAsync(script, cluster => [runner.Keys.GetSlotCounter(slot, cluster)], [], deadline).ConfigureAwait(false);
     }
 }

@@ -10,9 +10,9 @@ internal static class RecordFormat
     /// <summary>Parses a record. Returns null if it doesn't exist.</summary>
     public static AnswerRecord? Read(LockName name, RedisResult record)
     {
-        if ((RedisValue[]?)record is not [var token, var request, var answer])
+        if ((RedisValue[]?)record is not [var token, var request, var response])
             throw new LockUnavailableException(name, $"The record of '{name}' has an unexpected format.");
-        var stored = answer.IsNull ? default(ReadOnlyMemory<byte>?) : (byte[])answer!;
+        var stored = response.IsNull ? default(ReadOnlyMemory<byte>?) : (byte[])response!;
         return token.IsNull ? null : new AnswerRecord(new FencingToken((long)token), (byte[])request!, stored);
     }
 }

@@ -12,7 +12,7 @@ namespace RedisLocking.Idempotency;
 internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquire, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
 {
     /// <summary>The fencing token from the first attempt, or a value of 0 or less if the lock was held or no reply has arrived.</summary>
-    private long _number;
+    private long _token;
     private AnswerRecord?[]? _found;
 
     protected override IFirstAttempt FirstAttempt => this;
@@ -22,7 +22,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     /// <summary>Returns the records as of the first attempt, or null if a later call determined the outcome of the acquisition.</summary>
     public AnswerRecord?[]? FindRecords(ILockLease? lease, TimeSpan wait)
     {
-        var hasDecided = lease is null ? _number <= 0 && wait == TimeSpan.Zero : _number == lease.FencingToken.Value;
+        var hasDecided = lease is null ? _token <= 0 && wait == TimeSpan.Zero : _token == lease.FencingToken.Value;
         return hasDecided ? _found : null;
     }
 
@@ -33,7 +33,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         {
             found[index] = reply[1 + index] is { IsNull: false } unchanged
                 ? RecordFormat.Read(records[index].Name, unchanged)
-                : new AnswerRecord(new FencingToken(_number), records[index].Request, Answer: null);
+                : new AnswerRecord(new FencingToken(_token), records[index].Request, Answer: null);
         }
 
         return found;
@@ -44,8 +44,8 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         call.Deadline = runner.Clock.Now + Kind.Store.OperationDeadline;
         try
         {
-            var reply = await runner.RunAsync(acquire, cluster => OnSending(call, cluster), ArgumentsOf(call), call.Deadline).ConfigureAwait(false);
-            _number = (long)reply[0];
+            var reply = await runner.RunAsync(acquire, cluster => OnSending(call, cluster), CreateArguments(call), call.Deadline).ConfigureAwait(false);
+            _token = (long)reply[0];
             _found = ReadRecords(reply);
         }
         catch (Exception error)
@@ -55,24 +55,24 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         }
 
         call.OnFewerTokens(1);
-        call.OnReply(_number);
+        call.OnReply(_token);
     }
 
     private RedisKey[] OnSending(BatchedCall call, bool cluster)
     {
         if (cluster)
-            throw StoreFailure.OfChangedSlots();
+            throw StoreFailure.SlotsChanged();
 
         var keys = new RedisKey[2 + records.Length];
-        keys[0] = runner.CounterOf(Name, cluster: false);
+        keys[0] = runner.GetCounterKey(Name, cluster: false);
         keys[1] = Keys.LockBytes;
         for (var index = 0; index < records.Length; index++)
-            keys[2 + index] = runner.Keys.Of(records[index].Name).Answer;
+            keys[2 + index] = runner.Keys.ForLock(records[index].Name).Response;
         call.OnSending(runner.Clock.Now);
         return keys;
     }
 
-    private RedisValue[] ArgumentsOf(BatchedCall call)
+    private RedisValue[] CreateArguments(BatchedCall call)
     {
         var arguments = new RedisValue[2 + (2 * records.Length)];
         arguments[0] = call.Terms.Milliseconds;

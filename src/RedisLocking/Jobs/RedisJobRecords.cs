@@ -14,7 +14,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     private static readonly RedisScript Begin = RedisScript.Load("Jobs/begin.lua");
     private static readonly RedisScript Complete = RedisScript.Load("Jobs/complete.lua");
     private static readonly RedisScript Cancel = RedisScript.Load("Jobs/cancel.lua");
-    private static readonly RedisValue MostAhead = LeaseClock.Milliseconds(Occurrences.MostAhead);
+    private static readonly RedisValue MaxAhead = LeaseClock.Milliseconds(Occurrences.MaxAhead);
     private static readonly RedisValue Lifetime = LeaseClock.Milliseconds(JobRecords.Lifetime);
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
@@ -32,20 +32,20 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         var reply = await WriteAsync(Begin, lease, occurrence, [maxAttempts, JobSchedulers.Format(scheduler)], cancellationToken).ConfigureAwait(false);
         return (string?)reply[0] switch
         {
-            "run" => JobStart.Of((int)reply[1]),
-            "completed" => JobStart.Refused(JobOutcome.AlreadyCompleted),
-            "superseded" => JobStart.Refused(JobOutcome.Superseded),
-            "given-up" => JobStart.Refused(JobOutcome.GivenUp),
+            "run" => JobStart.Started((int)reply[1]),
+            "completed" => JobStart.Rejected(JobOutcome.AlreadyCompleted),
+            "superseded" => JobStart.Rejected(JobOutcome.Superseded),
+            "given-up" => JobStart.Rejected(JobOutcome.GivenUp),
             _ => throw JobLease.LostBeforeRun(lease.Name),
         };
     }
 
     public async ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
-        var end = (await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false))[0];
-        if (end == "settled")
-            throw Occurrences.Settled(occurrence, lease.Name);
-        if (end != "completed")
+        var status = (await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false))[0];
+        if (status == "settled")
+            throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
+        if (status != "completed")
             return false;
         if (acks is null)
             return true;
@@ -53,7 +53,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         try
         {
             // Otherwise, a failover could keep the lease but lose the completion. If this fails, the caller retries on the new primary.
-            await acks.WaitAsync(runner.Keys.Of(lease.Name).Lock, HoldOf(lease)).ConfigureAwait(false);
+            await acks.WaitAsync(runner.Keys.ForLock(lease.Name).Lock, GetEntryId(lease)).ConfigureAwait(false);
             return true;
         }
         catch (StoreFailure failure)
@@ -64,10 +64,10 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     }
 
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
-        await RunAsync(Cancel, lease.Name, [HoldOf(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
+        await RunAsync(Cancel, lease.Name, [GetEntryId(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
 
     // Redis stores the lease ID without the suffix that counts local passes.
-    private static string HoldOf(JobLease lease)
+    private static string GetEntryId(JobLease lease)
     {
         var dot = lease.LeaseId.LastIndexOf('.');
         return dot > lease.LeaseId.LastIndexOf('/') ? lease.LeaseId[..dot] : lease.LeaseId;
@@ -91,19 +91,19 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     }
 
     private async Task<RedisValue[]> WriteAsync(
-        RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] more, CancellationToken cancellationToken)
+        RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] extraArguments, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
-        RedisValue[] arguments = [HoldOf(lease), lease.FencingToken.Value, occurrence.ToUnixTimeSeconds(), MostAhead, Lifetime, .. more];
+        RedisValue[] arguments = [GetEntryId(lease), lease.FencingToken.Value, occurrence.ToUnixTimeSeconds(), MaxAhead, Lifetime, .. extraArguments];
         var reply = (RedisValue[])(await RunAsync(script, lease.Name, arguments, cancellationToken).ConfigureAwait(false))!;
         if (reply[0] == "ahead")
-            throw Occurrences.TooFarAhead(occurrence, lease.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)reply[1]));
+            throw Occurrences.CreateTooFarAheadException(occurrence, lease.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)reply[1]));
         return reply;
     }
 
     private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
-        var key = runner.Keys.Of(name).Lock;
+        var key = runner.Keys.ForLock(name).Lock;
         try
         {
             return await _resender.CreateCall(script, key + ":job", key).RunAsync(arguments, cancellationToken).ConfigureAwait(false);

@@ -4,19 +4,19 @@ using RedisLocking.Diagnostics;
 namespace RedisLocking.Leases;
 
 /// <summary>Tracks the pending releases whose holders don't wait for the reply (<see cref="LeaseOptions.ReleaseInBackground"/>).</summary>
-internal sealed class BackgroundReleases(ILogger logger) : OpenCalls
+internal sealed class BackgroundReleases(ILogger logger) : PendingCleanups
 {
     /// <summary>
     /// The maximum number of background releases. This many complete well within the operation deadline. Any further holder waits for its release.
     /// </summary>
-    public const int MostOpen = 1024;
+    public const int MaxPending = 1024;
 
     /// <summary>
     /// Tracks the release of a lease. Returns whether the holder can continue without waiting, which is true unless too many releases are pending.
     /// </summary>
-    public bool Add(RedisLease lease, Task<bool> answer) => Add(lease.Name, answer, lease) <= MostOpen;
+    public bool Add(RedisLease lease, Task<bool> release) => Add(lease.Name, release, lease) <= MaxPending;
 
-    protected override void OnEnded(Task call, RedisLease lease)
+    protected override void OnCompleted(Task call, RedisLease lease)
     {
         if (call is Task<bool> { IsCompletedSuccessfully: true, Result: false })
             logger.LostBeforeRelease(lease.Name, lease.LeaseId);

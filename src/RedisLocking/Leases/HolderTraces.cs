@@ -14,13 +14,13 @@ namespace RedisLocking.Leases;
 internal sealed class HolderTraces(RedisConnection connection, MonotonicClock clock)
 {
     // The TTL removes the trace of a holder that crashed. Waiters can't link to a holder that holds the lock for longer.
-    private static readonly TimeSpan Kept = TimeSpan.FromMinutes(10);
-    private static readonly Task<RedisValue> Nothing = Task.FromResult(RedisValue.Null);
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TraceTtl = TimeSpan.FromMinutes(10);
+    private static readonly Task<RedisValue> NoTrace = Task.FromResult(RedisValue.Null);
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Reads the holder's trace context, concurrently with the acquire attempt. Does nothing unless the span is recorded.</summary>
     public Task<RedisValue> FindAsync(LockKeys keys, Activity? activity) =>
-        activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : Nothing;
+        activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : NoTrace;
 
     /// <summary>Links the span to the holder's span.</summary>
     public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> found)
@@ -29,7 +29,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
             return;
         try
         {
-            var traceParent = await found.WaitAsync(AnswerTimeout, clock.Provider).ConfigureAwait(false);
+            var traceParent = await found.WaitAsync(ReplyTimeout, clock.Provider).ConfigureAwait(false);
             if (ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var holder))
                 activity.AddLink(new ActivityLink(holder));
         }
@@ -39,10 +39,10 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
         }
     }
 
-    public void Leave(LockKeys keys, Activity? activity)
+    public void Store(LockKeys keys, Activity? activity)
     {
         if (activity is { Recorded: true, Id: { } id })
-            _ = SendAsync(database => database.StringSetAsync(keys.Trace, id, Kept, When.Always, CommandFlags.FireAndForget));
+            _ = SendAsync(database => database.StringSetAsync(keys.Trace, id, TraceTtl, When.Always, CommandFlags.FireAndForget));
     }
 
     /// <summary>

@@ -6,10 +6,10 @@ namespace RedisLocking.Leases;
 /// </summary>
 internal static class LeaseClock
 {
-    private const int RenewalGrains = 600;
+    private const int RenewalBucketsPerTtl = 600;
 
-    private static readonly TimeSpan LeastMargin = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LargestMargin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinMargin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxMargin = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Returns the safety margin, which is 5% of the TTL, at least 10 ms and at most 1 s. For comparison, Redlock allows 1% for clock drift alone.
@@ -17,9 +17,9 @@ internal static class LeaseClock
     public static TimeSpan Margin(TimeSpan ttl)
     {
         var margin = ttl / 20;
-        if (margin < LeastMargin)
-            return LeastMargin;
-        return margin > LargestMargin ? LargestMargin : margin;
+        if (margin < MinMargin)
+            return MinMargin;
+        return margin > MaxMargin ? MaxMargin : margin;
     }
 
     /// <summary>
@@ -36,13 +36,13 @@ internal static class LeaseClock
     public static TimeSpan RenewalDue(TimeSpan sent, TimeSpan ttl)
     {
         var due = sent + (ttl / 3);
-        return TimeSpan.FromTicks(due.Ticks - (due.Ticks % (ttl.Ticks / RenewalGrains)));
+        return TimeSpan.FromTicks(due.Ticks - (due.Ticks % (ttl.Ticks / RenewalBucketsPerTtl)));
     }
 
     /// <summary>Returns the delay before a failed renewal is retried.</summary>
     public static TimeSpan RetryAfter(TimeSpan ttl)
     {
-        var pause = ttl / 30;
-        return pause > LargestMargin ? LargestMargin : pause;
+        var delay = ttl / 30;
+        return delay > MaxMargin ? MaxMargin : delay;
     }
 }

@@ -39,7 +39,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public HolderTraces? Traces { get; init; }
 
     /// <summary>Gets the callbacks that run when a lease is released or lost.</summary>
-    public LeaseEnds Ends { get; } = new();
+    public LeaseEndCallbacks EndCallbacks { get; } = new();
 
     /// <summary>Gets the provider's default, which applies to leases that don't specify the option, such as leases in a session.</summary>
     public bool ReleasesInBackground { get; init; }
@@ -50,14 +50,14 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// Gets the acquire requests whose callers stopped waiting before the reply arrived. Each remains pending until any lock that
     /// it acquired is released.
     /// </summary>
-    public OpenCalls Abandoned { get; } = new();
+    public PendingCleanups Abandoned { get; } = new();
 
     public bool IsClosing => _closing;
 
     public int Unreleased => Volatile.Read(ref _unreleased);
 
     /// <summary>Returns a task that completes when the pending background releases and abandoned requests for a lock have completed.</summary>
-    public Task CleanedUpAsync(LockName name)
+    public Task WaitForCleanupAsync(LockName name)
     {
         var abandoned = Abandoned.WaitAsync(name);
         return abandoned.IsCompleted ? Background.WaitAsync(name) : Task.WhenAll(abandoned, Background.WaitAsync(name));
@@ -69,14 +69,14 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// </summary>
     public void CountUnreleased() => Interlocked.Increment(ref _unreleased);
 
-    public void Granted(RedisLease lease)
+    public void OnGranted(RedisLease lease)
     {
         metrics.Held(lease.Kind);
         if (logger.IsEnabled(LogLevel.Debug)) // After a local pass, reading LeaseId allocates a string.
             logger.Granted(lease.Name, lease.LeaseId, lease.FencingToken);
     }
 
-    public void Ended(RedisLease lease)
+    public void OnEnded(RedisLease lease)
     {
         metrics.Held(lease.Kind, -1);
 
@@ -85,56 +85,56 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
             metrics.HeldFor(lease.Kind, Clock.Now - lease.GrantedAt);
     }
 
-    public void Lost(RedisLease lease, LossCause cause)
+    public void OnLost(RedisLease lease, LossCause cause)
     {
         metrics.Lost(lease.Kind, cause.Reason);
 
         // A session can have 100,000 leases, so only the loss of the session itself is logged.
         if (cause != LossCause.Session)
-            logger.Lost(lease.Name, lease.LeaseId, cause.Why);
+            logger.Lost(lease.Name, lease.LeaseId, cause.Description);
     }
 
-    public void RenewalFailed(RedisLease lease, TimeSpan remaining, StoreFailure failure) =>
+    public void OnRenewalFailed(RedisLease lease, TimeSpan remaining, StoreFailure failure) =>
         logger.RenewalFailed(lease.Name, lease.LeaseId, remaining, failure.Message);
 
-    public void HeldOverTtl(RedisLease lease, TimeSpan ttl) => logger.HeldOverTtl(lease.Name, lease.LeaseId, ttl);
+    public void OnHeldOverTtl(RedisLease lease, TimeSpan ttl) => logger.HeldOverTtl(lease.Name, lease.LeaseId, ttl);
 
-    public void Released(Hold hold, bool stillOurs)
+    public void OnReleased(LockEntry entry, bool wasHeld)
     {
-        metrics.Released(hold.Kind, stillOurs ? LockResults.Released : LockResults.NotOurs);
-        logger.Released(hold.Keys.Name, hold.Id, stillOurs);
+        metrics.Released(entry.Kind, wasHeld ? LockResults.Released : LockResults.NotOurs);
+        logger.Released(entry.Keys.Name, entry.Id, wasHeld);
         CountReleased();
     }
 
     /// <summary>Counts an entry as released after another entry has replaced it, for example in an upgrade.</summary>
-    public void Replaced(Hold hold)
+    public void OnReplaced(LockEntry entry)
     {
-        metrics.Released(hold.Kind, LockResults.Exchanged);
+        metrics.Released(entry.Kind, LockResults.Exchanged);
         CountReleased();
     }
 
-    public void ReleaseFailed(Hold hold, StoreFailure failure)
+    public void OnReleaseFailed(LockEntry entry, StoreFailure failure)
     {
-        metrics.Released(hold.Kind, LockResults.Unavailable);
-        logger.ReleaseUnavailable(hold.Keys.Name, hold.Id, failure.Message);
+        metrics.Released(entry.Kind, LockResults.Unavailable);
+        logger.ReleaseUnavailable(entry.Keys.Name, entry.Id, failure.Message);
         CountReleased();
     }
 
     /// <summary>Handles a forced release by marking every lease on the lock whose fencing token is less than <paramref name="token"/> as lost.</summary>
-    public void Forced(string lockKey, FencingToken token)
+    public void OnForcedRelease(string lockKey, FencingToken token)
     {
         using var critical = TimeCritical.Enter();
-        var revoked = HoldsOfLock(lockKey).Where(hold => hold.Lease is { } lease && lease.FencingToken < token);
-        LostHolds.Signal(revoked, LossCause.Forced).Report();
+        var revoked = FindEntries(lockKey).Where(entry => entry.Lease is { } lease && lease.FencingToken < token);
+        LostEntries.Signal(revoked, LossCause.Forced).Report();
     }
 
     /// <summary>
     /// Returns the entries of a lock. This method scans all entries, because it's rarely called and an index would cost memory for each entry.
     /// </summary>
-    public IEnumerable<Hold> HoldsOfLock(string lockKey)
+    public IEnumerable<LockEntry> FindEntries(string lockKey)
     {
         var key = Encoding.UTF8.GetBytes(lockKey);
-        return Wheel.Entries().OfType<Hold>().Where(hold => hold.Keys.LockBytes.AsSpan().SequenceEqual(key));
+        return Wheel.Entries().OfType<LockEntry>().Where(entry => entry.Keys.LockBytes.AsSpan().SequenceEqual(key));
     }
 
     /// <summary>
@@ -144,7 +144,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public Task CloseAsync()
     {
         _closing = true;
-        LostHolds.Signal(Wheel.Entries().OfType<Hold>(), LossCause.Shutdown).Report();
+        LostEntries.Signal(Wheel.Entries().OfType<LockEntry>(), LossCause.Shutdown).Report();
         if (Unreleased == 0)
             _allReleased.TrySetResult();
         return _allReleased.Task;
@@ -154,11 +154,11 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// Signals all leases as lost, and then waits until they're released and all pending calls have completed, or until the deadline. If the deadline
     /// passes, logs the number of unreleased leases.
     /// </summary>
-    public async Task CloseAsync(Func<Task> callsEndedAsync, TimeSpan deadline)
+    public async Task CloseAsync(Func<Task> waitForCallsAsync, TimeSpan deadline)
     {
         try
         {
-            await Task.WhenAll(CloseAsync(), callsEndedAsync(), Background.WaitForAllAsync()).WaitAsync(deadline, clock.Provider).ConfigureAwait(false);
+            await Task.WhenAll(CloseAsync(), waitForCallsAsync(), Background.WaitForAllAsync()).WaitAsync(deadline, clock.Provider).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -186,15 +186,15 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     private static void LoseExpired(List<IScheduled> due, TimeSpan now)
     {
-        List<Hold>? expired = null;
+        List<LockEntry>? expired = null;
         foreach (var scheduled in due)
         {
-            if (scheduled is Hold hold && hold.IsOverAt(now))
-                (expired ??= []).Add(hold);
+            if (scheduled is LockEntry entry && entry.IsOverAt(now))
+                (expired ??= []).Add(entry);
         }
 
         if (expired is not null)
-            LostHolds.Signal(expired, cause: null).Report();
+            LostEntries.Signal(expired, cause: null).Report();
     }
 
     private void CountReleased()

@@ -9,80 +9,80 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Represents one holder's lease, which uses a <see cref="Hold"/> until it's released or lost.</summary>
+/// <summary>Represents one holder's lease, which uses a <see cref="Entry"/> until it's released or lost.</summary>
 internal class RedisLease : LockLease, IBackgroundReleasable
 {
-    private readonly Hold _hold;
+    private readonly LockEntry _entry;
     private readonly int _pass;
     private volatile bool _guardsData;
     private TimeSpan _minHoldDelay;
 
     /// <summary>Initializes a lease. <paramref name="pass"/> is its zero-based index among the leases of the lock entry.</summary>
-    public RedisLease(Hold hold, FencingToken token, int pass)
+    public RedisLease(LockEntry entry, FencingToken token, int pass)
         : base(token)
     {
-        _hold = hold;
+        _entry = entry;
         _pass = pass;
     }
 
-    public override LockName Name => _hold.Keys.Name;
+    public override LockName Name => _entry.Keys.Name;
 
-    public string Kind => _hold.Kind;
+    public string Kind => _entry.Kind;
 
-    public override TimeSpan? Ttl => _hold.Ttl;
+    public override TimeSpan? Ttl => _entry.Ttl;
 
-    public TimeSpan? MinHold => _hold.For.MinHold;
+    public TimeSpan? MinHold => _entry.LeaseTerms.MinHold;
 
-    public override LockAccess Access => new(KindSuffix.ModeOf(_hold.Id) ?? LockMode.Exclusive, KindSuffix.PermitsOfId(_hold.Id), MinHold);
+    public override LockAccess Access => new(KindSuffix.GetMode(_entry.Id) ?? LockMode.Exclusive, KindSuffix.GetPermits(_entry.Id), MinHold);
 
     /// <summary>Gets whether releasing the lease must leave the lock held for the rest of <see cref="MinHold"/>.</summary>
-    public bool KeepsMinHold => MinHold is not null && !IsGivenBack && !_hold.WasLost;
+    public bool KeepsMinHold => MinHold is not null && !IsUnused && !_entry.WasLost;
 
     // Transactions and versioned store entries that depend on the lease can't wait for a background release, so such a lease is
     // released in the foreground.
-    public virtual bool ReleasesInBackground => (_hold.For.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
+    public virtual bool ReleasesInBackground => (_entry.LeaseTerms.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 
     /// <summary>Gets or sets the time of the acquisition. The coordinator sets it before any other code receives the lease.</summary>
     public TimeSpan GrantedAt { get; set; }
 
     /// <summary>Gets the time from which <see cref="MinHold"/> is measured.</summary>
-    public TimeSpan MinHoldFrom => GrantedAt + _minHoldDelay;
+    public TimeSpan MinHoldStartedAt => GrantedAt + _minHoldDelay;
 
-    public override string LeaseId => _pass == 0 ? _hold.Id : string.Create(CultureInfo.InvariantCulture, $"{_hold.Id}.{_pass}");
+    public override string LeaseId => _pass == 0 ? _entry.Id : string.Create(CultureInfo.InvariantCulture, $"{_entry.Id}.{_pass}");
 
     /// <summary>
     /// Gets an estimate of how many more times the lock entry can pass to another lease in this process. The value is read without the gate.
     /// </summary>
-    public int PassesLeft => _hold.Tokens.LeftSoon;
+    public int RemainingPasses => _entry.Tokens.RemainingOrRequested;
 
-    protected override string WhyLost => _hold.Loss.Why;
+    protected override string LossReason => _entry.Loss.Description;
 
     /// <summary>Gets how long it can take to notify all holders that depend on this lease. The timer signals a loss that much earlier.</summary>
     public virtual TimeSpan TimeToSignal => TimeSpan.Zero;
 
-    public Hold Hold => _hold;
+    public LockEntry Entry => _entry;
 
-    private LeaseHost Host => _hold.Owner.Host;
+    private LeaseHost Host => _entry.Owner.Host;
 
     /// <summary>
     /// Gets a transaction condition that is true exactly as long as Redis has this pinned lease, or null if the lock type has no such condition.
     /// </summary>
-    public Condition? PinnedBy => _hold.Owner.PinnedBy(_hold);
+    public Condition? PinCondition => _entry.Owner.GetPinCondition(_entry);
 
-    /// <summary>Makes <see cref="PinnedBy"/> true for the rest of the lease's lifetime.</summary>
+    /// <summary>Makes <see cref="PinCondition"/> true for the rest of the lease's lifetime.</summary>
     /// <exception cref="LockLostException">The lease was lost or released.</exception>
     /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
     public async Task PinAsync()
     {
         ThrowIfLost();
         _guardsData = true;
-        _hold.MarkPinned();
+        _entry.MarkPinned();
 
         // Check again, because a concurrent release might have passed the entry to the next lease, which this call must not pin.
         ThrowIfLost();
         try
         {
-            if (await _hold.PinAsync().ConfigureAwait(false))
+            if (await _entry.PinAsync().ConfigureAwait(false))
                 return;
         }
         catch (StoreFailure failure)
@@ -91,25 +91,25 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         }
 
         ThrowIfLost();
-        throw _hold.Loss.ToException(Name);
+        throw _entry.Loss.ToException(Name);
     }
 
     /// <summary>Gets the Redis key of the lock.</summary>
-    public string LockKey => _hold.Keys.Lock;
+    public string LockKey => _entry.Keys.Lock;
 
     /// <summary>
     /// Prevents the lock entry from passing to another lease in this process, and returns its ID, or null if the lease was lost or released. The
     /// lock's key has this value, with or without the waiter mark, for the rest of the lease's lifetime.
     /// </summary>
-    public string? KeepAsItIs()
+    public string? PinLocally()
     {
         if (!IsLive)
             return null;
         _guardsData = true;
-        _hold.MarkPinned();
+        _entry.MarkPinned();
 
         // Check again, for the same reason as in PinAsync.
-        return IsLive ? _hold.Id : null;
+        return IsLive ? _entry.Id : null;
     }
 
     /// <summary>Gets the logical database of the lock, or null for a quorum.</summary>
@@ -117,45 +117,45 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     public override FlowRules Rules => Host.Rules;
 
-    public override bool IsLossUnintended => _hold.Loss == LossCause.Expired || _hold.Loss == LossCause.Refused;
+    public override bool IsLossUnintended => _entry.Loss == LossCause.Expired || _entry.Loss == LossCause.Rejected;
 
     public override void RestartMinHold() => _minHoldDelay = MinHold is null ? TimeSpan.Zero : Host.Clock.Now - GrantedAt;
 
     /// <summary>Marks the lease as lost because its lock entry was lost.</summary>
-    public void LoseWithHold() => Lose();
+    public void OnEntryLost() => Lose();
 
     protected override async ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl)
     {
         // Prevent further passes in this process. Then check for a concurrent release, as in PinAsync.
-        _hold.MarkPinned();
+        _entry.MarkPinned();
         ThrowIfLost();
-        return await _hold.Owner.DetachAsync(_hold, ttl ?? _hold.Ttl).ConfigureAwait(false);
+        return await _entry.Owner.DetachAsync(_entry, ttl ?? _entry.Ttl).ConfigureAwait(false);
     }
 
-    protected override void OnDetached() => _hold.Supersede();
+    protected override void OnDetached() => _entry.Supersede();
 
     protected override bool IsExpired()
     {
-        if (!_hold.IsOver)
+        if (!_entry.IsOver)
             return false;
-        _hold.Expire();
+        _entry.Expire();
         return true;
     }
 
     protected override void OnEnded(bool lost)
     {
-        Host.Ended(this);
+        Host.OnEnded(this);
         if (lost)
-            Host.Lost(this, _hold.Loss);
-        Host.Ends.OnEnded(this, lost);
+            Host.OnLost(this, _entry.Loss);
+        Host.EndCallbacks.OnEnded(this, lost);
     }
 
-    protected override void BeginRelease(TaskCompletionSource<bool> answer)
+    protected override void BeginRelease(TaskCompletionSource<bool> completion)
     {
         if (LockActivities.HasListeners)
-            _ = ReleaseTracedAsync(answer);
+            _ = ReleaseTracedAsync(completion);
         else
-            _hold.Owner.Release(_hold, answer);
+            _entry.Owner.Release(_entry, completion);
     }
 
     protected override bool TryContinueInBackground(Task<bool> release)
@@ -168,28 +168,28 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
         // Let the next acquire attempt follow the release immediately. A quorum must wait for the reply, which indicates whether
         // other processes go first.
-        if (_hold.HasEnded && Host.Connection is not null)
-            _hold.Owner.OnReleased(_hold);
+        if (_entry.HasEnded && Host.Connection is not null)
+            _entry.Owner.OnReleased(_entry);
         return true;
     }
 
-    private async Task ReleaseTracedAsync(TaskCompletionSource<bool> answer)
+    private async Task ReleaseTracedAsync(TaskCompletionSource<bool> result)
     {
         using var span = LockActivities.StartRelease(Name, Kind);
-        Host.Traces?.Clear(_hold.Keys);
+        Host.Traces?.Clear(_entry.Keys);
         var released = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _hold.Owner.Release(_hold, released);
+        _entry.Owner.Release(_entry, released);
         try
         {
-            var ours = await BlockedThread.Relay(released.Task).ConfigureAwait(false);
-            span.Activity.Ended(ours ? LockResults.Released : LockResults.NotOurs);
-            answer.SetResult(ours);
+            var wasHeld = await BlockedThread.Relay(released.Task).ConfigureAwait(false);
+            span.Activity.Ended(wasHeld ? LockResults.Released : LockResults.NotOurs);
+            result.SetResult(wasHeld);
         }
         catch (LockUnavailableException failure)
         {
             span.Activity.Failed(LockResults.Unavailable, failure);
-            answer.SetException(failure);
-            _ = answer.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
+            result.SetException(failure);
+            _ = result.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
         }
     }
 }

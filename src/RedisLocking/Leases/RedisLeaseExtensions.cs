@@ -31,7 +31,7 @@ public static class RedisLeaseExtensions
     {
         ArgumentNullException.ThrowIfNull(lease);
         ArgumentNullException.ThrowIfNull(transaction);
-        RedisLease[] leases = [.. LeasesInRedis(lease)];
+        RedisLease[] leases = [.. GetRedisLeases(lease)];
         if (transaction is IDatabase { Database: var database } && Array.Find(leases, part => part.Database != database) is { } elsewhere)
         {
             var message = string.Create(
@@ -49,21 +49,21 @@ public static class RedisLeaseExtensions
         foreach (var lease in leases)
         {
             await lease.PinAsync().ConfigureAwait(false);
-            transaction.AddCondition(lease.PinnedBy!);
+            transaction.AddCondition(lease.PinCondition!);
         }
 
         // Don't run the caller's continuation on the client's thread, where it would delay the replies to other calls.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
-    private static IEnumerable<RedisLease> LeasesInRedis(ILockLease lease) => lease switch
+    private static IEnumerable<RedisLease> GetRedisLeases(ILockLease lease) => lease switch
     {
-        RedisLease { PinnedBy: not null } ours => [ours],
-        RedisLease ours => throw new ArgumentException(
-            $"No transaction can depend on the lease of lock '{ours.Name}', because it is a {ours.Kind}, "
+        RedisLease { PinCondition: not null } redisLease => [redisLease],
+        RedisLease redisLease => throw new ArgumentException(
+            $"No transaction can depend on the lease of lock '{redisLease.Name}', because it is a {redisLease.Kind}, "
             + "which multiple callers can hold concurrently. A transaction of this client can depend on a mutex, a leader or a writer.",
             nameof(lease)),
-        { Parts.Count: > 0 } => lease.Parts.SelectMany(LeasesInRedis),
+        { Parts.Count: > 0 } => lease.Parts.SelectMany(GetRedisLeases),
         _ => throw new ArgumentException(
             $"The lease of lock '{lease.Name}' is not in Redis ({lease.GetType().Name}), so a Redis transaction cannot depend on it.", nameof(lease)),
     };

@@ -12,18 +12,18 @@ namespace RedisLocking.Leases;
 internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 {
     // Additional IDs, for example during an outage under full load, are left to expire by their TTL.
-    private const int MostAtOnce = 65_536;
+    private const int MaxIds = 65_536;
 
-    private static readonly TimeSpan[] First = [TimeSpan.Zero, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)];
-    private static readonly TimeSpan Then = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan[] InitialOffsets = [TimeSpan.Zero, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)];
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(2);
 
     // A healthy server responds much faster. If the server is down, disposing the provider shouldn't take another full timeout.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly HashSet<Swept> _sweeping = [];
-    private volatile Task _hurrying = Task.CompletedTask;
+    private readonly HashSet<SweepOperation> _sweeping = [];
+    private volatile Task _immediateRetry = Task.CompletedTask;
 
     /// <summary>Gets the number of IDs that are being swept.</summary>
     public int Count
@@ -41,13 +41,13 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     /// <param name="onEnd">Called when the sweeper stops trying.</param>
     public void Sweep(string leaseId, Func<Task<bool>> delete, Action? onEnd = null)
     {
-        var swept = new Swept(this, leaseId, delete, onEnd);
+        var operation = new SweepOperation(this, leaseId, delete, onEnd);
         bool isAdded;
         lock (_gate)
-            isAdded = _sweeping.Count < MostAtOnce && _sweeping.Add(swept);
+            isAdded = _sweeping.Count < MaxIds && _sweeping.Add(operation);
 
         if (isAdded)
-            swept.Start();
+            operation.Start();
         else
             onEnd?.Invoke();
     }
@@ -56,11 +56,11 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     /// Retries all IDs immediately because the connection was restored. A caller that waited during the outage might be blocked by
     /// its own previous ID.
     /// </summary>
-    public void Hurry()
+    public void RetryNow()
     {
         // Every connection to every server reports that it was restored, so skip the call if a retry is already running.
-        if (_hurrying.IsCompleted)
-            _hurrying = TryAllAsync();
+        if (_immediateRetry.IsCompleted)
+            _immediateRetry = TryAllAsync();
     }
 
     /// <summary>Makes a final attempt to delete the remaining IDs, for at most one second. IDs that aren't deleted expire by their TTL.</summary>
@@ -71,23 +71,23 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 
     private Task<bool[]> TryAllAsync()
     {
-        Swept[] left;
+        SweepOperation[] remaining;
         lock (_gate)
-            left = [.. _sweeping];
-        return Task.WhenAll(left.Select(swept => swept.TryAsync()));
+            remaining = [.. _sweeping];
+        return Task.WhenAll(remaining.Select(operation => operation.TryAsync()));
     }
 
     private LeaseHost Host => host;
 
-    private void Done(Swept swept)
+    private void Remove(SweepOperation operation)
     {
         lock (_gate)
-            _sweeping.Remove(swept);
+            _sweeping.Remove(operation);
     }
 
-    private sealed class Swept(Sweeper sweeper, string leaseId, Func<Task<bool>> delete, Action? onEnd) : IScheduled
+    private sealed class SweepOperation(Sweeper sweeper, string leaseId, Func<Task<bool>> delete, Action? onEnd) : IScheduled
     {
-        private TimeSpan _began;
+        private TimeSpan _startedAt;
         private int _attempts;
         private volatile bool _isDeleted;
         private WheelLinks _links;
@@ -98,11 +98,11 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 
         public void Start()
         {
-            _began = Host.Clock.Now;
+            _startedAt = Host.Clock.Now;
             OnDue();
         }
 
-        public void OnDue() => _ = TryAndGoOnAsync();
+        public void OnDue() => _ = TryAndRescheduleAsync();
 
         /// <summary>Makes one attempt. Returns true if the ID was found and deleted.</summary>
         public async Task<bool> TryAsync()
@@ -126,20 +126,20 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             return true;
         }
 
-        private async Task TryAndGoOnAsync()
+        private async Task TryAndRescheduleAsync()
         {
-            var swept = await TryAsync().ConfigureAwait(false);
+            var isDeleted = await TryAsync().ConfigureAwait(false);
             _attempts++;
-            var offset = _attempts < First.Length
-                ? First[_attempts]
-                : First[^1] + ((_attempts - First.Length + 1) * Then);
-            var next = _began + offset;
+            var offset = _attempts < InitialOffsets.Length
+                ? InitialOffsets[_attempts]
+                : InitialOffsets[^1] + ((_attempts - InitialOffsets.Length + 1) * RetryInterval);
+            var next = _startedAt + offset;
             var now = Host.Clock.Now;
-            var isFinished = swept || offset > Longest;
+            var isFinished = isDeleted || offset > MaxDuration;
             var isRescheduled = !isFinished && Host.Wheel.Schedule(this, next > now ? next : now);
             if (!isRescheduled)
             {
-                sweeper.Done(this);
+                sweeper.Remove(this);
                 onEnd?.Invoke();
             }
         }

@@ -30,133 +30,133 @@ internal sealed class JointCalls(
     /// Acquires all of the locks or none of them. Returns null if a single call can't decide, because the locks are in different hash slots or
     /// because this process is already requesting one of them.
     /// </summary>
-    public async ValueTask<JointAttempt?> TakeAllAsync(IReadOnlyList<RedisLock> locks)
+    public async ValueTask<JointAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks)
     {
-        var entered = new List<Entry>(locks.Count);
+        var participants = new List<Participant>(locks.Count);
         try
         {
-            foreach (var one in locks)
+            foreach (var redisLock in locks)
             {
-                if (table.TryEnter(one, out var caller, out var taken) is { } coordinator)
+                if (table.TryEnter(redisLock, out var caller, out var knownConflict) is { } coordinator)
                 {
-                    entered.Add(new Entry(one, coordinator, caller!));
+                    participants.Add(new Participant(redisLock, coordinator, caller!));
                     continue;
                 }
 
-                Withdraw(entered);
-                return taken is { } conflict ? JointAttempt.Conflict(one.Name, conflict.RetryAfter) : null;
+                Withdraw(participants);
+                return knownConflict is { } conflict ? JointAttempt.Conflict(redisLock.Name, conflict.RetryAfter) : null;
             }
         }
         catch (ObjectDisposedException)
         {
-            Withdraw(entered);
+            Withdraw(participants);
             throw;
         }
 
-        JointAttempt? refused = null;
+        JointAttempt? rejected = null;
         var deadline = host.Clock.Now + operationDeadline;
         try
         {
             await runner.OpenAsync(deadline).ConfigureAwait(false);
             if (runner.IsCluster() && (runner.Connection.Cluster.NeedsEqualTags || SpansMultipleSlots(locks)))
             {
-                Withdraw(entered);
+                Withdraw(participants);
                 return null;
             }
 
-            refused = await SendAsync(entered, deadline).ConfigureAwait(false);
+            rejected = await SendAsync(participants, deadline).ConfigureAwait(false);
         }
         catch (Exception error)
         {
             var failure = ServerErrors.ToFailure(error);
-            foreach (var entry in entered)
-                entry.LockCoordinator.OnFailure(failure, deadline);
+            foreach (var participant in participants)
+                participant.LockCoordinator.OnFailure(failure, deadline);
         }
 
-        return refused ?? JointAttempt.Granted(await LeasesAsync(entered).ConfigureAwait(false));
+        return rejected ?? JointAttempt.Granted(await GetLeasesAsync(participants).ConfigureAwait(false));
     }
 
     private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks) =>
-        locks.Select(one => KeySpace.SlotOf(one.Name)).Distinct().Skip(1).Any();
+        locks.Select(redisLock => KeySpace.GetSlot(redisLock.Name)).Distinct().Skip(1).Any();
 
     /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
-    private async Task<JointAttempt?> SendAsync(List<Entry> entered, TimeSpan deadline)
+    private async Task<JointAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline)
     {
         var sent = host.Clock.Now;
         var reply = (RedisResult[])(await runner.RunAsync(
             acquire,
             cluster =>
             [
-                runner.CounterOf(entered[0].Lock.Name, cluster),
-                .. entered.Select(entry => (RedisKey)entry.Lock.Keys.LockBytes),
-                .. entered.Select(entry => entry.Lock.Keys.QueueBytes),
+                runner.GetCounterKey(participants[0].Lock.Name, cluster),
+                .. participants.Select(participant => (RedisKey)participant.Lock.Keys.LockBytes),
+                .. participants.Select(participant => participant.Lock.Keys.QueueBytes),
                 .. _session,
             ],
             [
-                LeaseClock.Milliseconds(WaitTimes.Claim),
+                LeaseClock.Milliseconds(WaitTimes.HandoffWindow),
                 runner.Keys.WakeChannels,
                 host.StartedAt.ToUnixTimeMilliseconds(),
-                .. entered.SelectMany(entry => Arguments(entry)),
+                .. participants.SelectMany(participant => Arguments(participant)),
             ],
             deadline).ConfigureAwait(false))!;
 
         // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
         // A negative second value indicates an error.
-        var which = (int)reply[0];
+        var failedPosition = (int)reply[0];
         var number = (long)reply[1];
-        if (which == 0)
+        if (failedPosition == 0)
         {
-            for (var index = 0; index < entered.Count; index++)
-                entered[index].LockCoordinator.OnGrantedWithOthers(sent, number + index);
+            for (var index = 0; index < participants.Count; index++)
+                participants[index].LockCoordinator.OnGrantedWithOthers(sent, number + index);
             return null;
         }
 
-        var refused = entered[which - 1];
+        var rejected = participants[failedPosition - 1];
         if (number < 0)
         {
-            refused.LockCoordinator.OnFailure(ServerErrors.OfLayout((string)reply[2]!), deadline);
-            Withdraw(entered.Where(entry => entry != refused));
+            rejected.LockCoordinator.OnFailure(ServerErrors.OfLayout((string)reply[2]!), deadline);
+            Withdraw(participants.Where(participant => participant != rejected));
             return null;
         }
 
-        Withdraw(entered);
-        return JointAttempt.Conflict(refused.Lock.Name, LockAttempt.Conflict(TimeSpan.FromMilliseconds(number)).RetryAfter);
+        Withdraw(participants);
+        return JointAttempt.Conflict(rejected.Lock.Name, LockAttempt.Conflict(TimeSpan.FromMilliseconds(number)).RetryAfter);
     }
 
-    private static RedisValue[] Arguments(Entry entry) => [entry.LockCoordinator.Id, LeaseClock.Milliseconds(entry.Lock.Terms.Ttl)];
+    private static RedisValue[] Arguments(Participant participant) => [participant.LockCoordinator.Id, LeaseClock.Milliseconds(participant.Lock.Terms.Ttl)];
 
     /// <summary>
     /// Withdraws from the coordinators because the locks aren't acquired together. A coordinator that other callers have joined in the meantime then
     /// requests its lock separately.
     /// </summary>
-    private static void Withdraw(IEnumerable<Entry> entered)
+    private static void Withdraw(IEnumerable<Participant> participants)
     {
-        foreach (var entry in entered)
-            entry.LockCoordinator.Withdraw(entry.Caller);
+        foreach (var participant in participants)
+            participant.LockCoordinator.Withdraw(participant.Caller);
     }
 
     /// <summary>
     /// Returns the coordinators' leases. If the reply was lost, each coordinator has queried the outcome, and either all of them
     /// hold their locks or none does.
     /// </summary>
-    private static async Task<ILockLease[]> LeasesAsync(List<Entry> entered)
+    private static async Task<ILockLease[]> GetLeasesAsync(List<Participant> participants)
     {
-        var answers = entered.ConvertAll(entry => entry.Caller.Task.AsTask());
+        var results = participants.ConvertAll(participant => participant.Caller.Task.AsTask());
         try
         {
-            var leases = await Task.WhenAll(answers).ConfigureAwait(false);
+            var leases = await Task.WhenAll(results).ConfigureAwait(false);
             if (Array.TrueForAll(leases, lease => lease is not null))
                 return leases!;
         }
         catch (LockUnavailableException)
         {
-            foreach (var granted in answers.Where(answer => answer is { IsCompletedSuccessfully: true, Result: not null }))
-                await LockLease.GiveBackAsync(granted.Result!).ConfigureAwait(false);
+            foreach (var granted in results.Where(result => result is { IsCompletedSuccessfully: true, Result: not null }))
+                await LockLease.ReleaseUnusedAsync(granted.Result!).ConfigureAwait(false);
             throw;
         }
 
         throw new InvalidOperationException("A coordinator that was granted its lock has no lease.");
     }
 
-    private sealed record Entry(RedisLock Lock, LockCoordinator LockCoordinator, Caller Caller);
+    private sealed record Participant(RedisLock Lock, LockCoordinator LockCoordinator, Caller Caller);
 }

@@ -16,75 +16,75 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
     private readonly ILockLease[] _leases = new ILockLease[locks.Length];
-    private ManualResetValueTaskSourceCore<JointAttempt> _end = new() { RunContinuationsAsynchronously = true };
-    private int _taken;
+    private ManualResetValueTaskSourceCore<JointAttempt> _completion = new() { RunContinuationsAsynchronously = true };
+    private int _acquiredCount;
 
     // Each fencing token that remains for the previous lock represents a waiter that will request this lock next.
-    public override int Followers => _taken > 0 && _leases[order[_taken - 1]] is RedisLease before ? before.PassesLeft : 0;
+    public override int Followers => _acquiredCount > 0 && _leases[order[_acquiredCount - 1]] is RedisLease previous ? previous.RemainingPasses : 0;
 
     protected override bool MayHoldLocks => true;
 
-    private RedisLock NextLock => locks[order[_taken]];
+    private RedisLock NextLock => locks[order[_acquiredCount]];
 
     /// <summary>Starts waiting for the remaining time.</summary>
-    public ValueTask<ILockLease?> Begin(TimeSpan left, TimeSpan now)
+    public ValueTask<ILockLease?> Start(TimeSpan remaining, TimeSpan now)
     {
-        if (left == TimeSpan.Zero)
-            MarkDue();
-        Ask();
-        return Joined(now - (Wait - left));
+        if (remaining == TimeSpan.Zero)
+            MarkTimedOut();
+        RequestNext();
+        return OnJoined(now - (Wait - remaining));
     }
 
     /// <summary>Starts the timeout for a waiter that is already in the queue of the first lock.</summary>
-    public ValueTask<ILockLease?> Joined(TimeSpan began)
+    public ValueTask<ILockLease?> OnJoined(TimeSpan startedAt)
     {
-        Arm(began);
-        return new ValueTask<ILockLease?>(this, _end.Version);
+        Arm(startedAt);
+        return new ValueTask<ILockLease?>(this, _completion.Version);
     }
 
-    public override RedisLease[] Taken_NeedsGate() => Array.ConvertAll(order[.._taken], index => (RedisLease)_leases[index]);
+    public override RedisLease[] GetAcquired_NeedsGate() => Array.ConvertAll(order[.._acquiredCount], index => (RedisLease)_leases[index]);
 
-    public override void End(LockAttempt attempt)
+    public override void Complete(LockAttempt attempt)
     {
         if (attempt.Lease is not { } lease)
         {
             var conflict = JointAttempt.Conflict(NextLock.Name, attempt.RetryAfter) with { Deadlock = FindDeadlock(NextLock.Name, attempt) };
-            GiveBack(() => _end.SetResult(conflict));
+            ReleaseAcquired(() => _completion.SetResult(conflict));
             return;
         }
 
-        _leases[order[_taken]] = lease;
-        _taken++;
-        if (_taken < order.Length)
+        _leases[order[_acquiredCount]] = lease;
+        _acquiredCount++;
+        if (_acquiredCount < order.Length)
         {
-            Ask();
+            RequestNext();
             CheckFlags();
             return;
         }
 
         Disarm();
-        _end.SetResult(JointAttempt.Granted(_leases));
+        _completion.SetResult(JointAttempt.Granted(_leases));
     }
 
-    public override void Fail(Exception failure) => GiveBack(() => _end.SetException(failure));
+    public override void Fail(Exception failure) => ReleaseAcquired(() => _completion.SetException(failure));
 
     ILockLease? IValueTaskSource<ILockLease?>.GetResult(short token)
     {
         Unregister();
-        return AddToFlow(_end.GetResult(token).ToLease(order, Wait, OnConflict));
+        return AddToFlow(_completion.GetResult(token).ToLease(order, Wait, OnConflict));
     }
 
-    ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _end.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _completion.GetStatus(token);
 
     void IValueTaskSource<ILockLease?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _end.OnCompleted(continuation, state, token, flags);
+        _completion.OnCompleted(continuation, state, token, flags);
 
-    private void Ask()
+    private void RequestNext()
     {
         try
         {
-            if (table.Ask(NextLock, asksOnce: IsDue, this) is { } refused)
-                End(refused);
+            if (table.Enqueue(NextLock, isLastAttempt: HasTimedOut, this) is { } rejected)
+                Complete(rejected);
         }
         catch (Exception failure) when (failure is ObjectDisposedException or LockUnavailableException)
         {
@@ -93,15 +93,15 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
         }
     }
 
-    private void GiveBack(Action end)
+    private void ReleaseAcquired(Action complete)
     {
         Disarm();
-        _ = GiveBackAsync(end);
+        _ = ReleaseAcquiredAsync(complete);
     }
 
-    private async Task GiveBackAsync(Action end)
+    private async Task ReleaseAcquiredAsync(Action complete)
     {
-        await JointLock.GiveBackAsync(_leases, order, _taken).ConfigureAwait(false);
-        end();
+        await JointLock.ReleaseUnusedAsync(_leases, order, _acquiredCount).ConfigureAwait(false);
+        complete();
     }
 }

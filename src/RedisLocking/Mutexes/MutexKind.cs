@@ -17,10 +17,10 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
     /// Gets whether this is a plain mutex, whose detached IDs end with the fencing token. The value is false with
     /// <see cref="RedisLockOptions.ReplicaAcks"/>, because waiting for replicas is a second step after the acquisition.
     /// </summary>
-    public override bool GrantsToHandles => Acks is null && DetachedSuffix.Length == 0;
+    public override bool CanAcquireDetached => Acks is null && DetachedSuffix.Length == 0;
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
         (long)await Scripts.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
 
-    public override Condition PinnedBy(LockKeys keys, string leaseId) => Condition.StringEqual(keys.LockBytes, leaseId + Mark);
+    public override Condition GetPinCondition(LockKeys keys, string leaseId) => Condition.StringEqual(keys.LockBytes, leaseId + Mark);
 }

@@ -15,7 +15,7 @@ internal static class MutexScripts
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
-        AcquireArguments: 2,
+        AcquireArgumentCount: 2,
         RedisScript.LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
         RedisScript.LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
         RedisScript.Load("Mutexes/renew.lua"),

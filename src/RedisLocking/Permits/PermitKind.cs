@@ -20,5 +20,5 @@ internal class PermitKind(string name, string idSuffix, LockStore store, Content
         (await Store.ExtendAsync(keys, leaseId, ttl, tokens: 1, Host.Clock.Now + Store.OperationDeadline).ConfigureAwait(false)).IsHeld;
 
     /// <summary>Returns whether the lease ID belongs to a reader-writer lock or a semaphore.</summary>
-    public static bool IsOne(string leaseId) => KindSuffix.TypeOf(leaseId) is LockType.ReadWrite or LockType.Semaphore;
+    public static bool IsPermitId(string leaseId) => KindSuffix.GetLockType(leaseId) is LockType.ReadWrite or LockType.Semaphore;
 }

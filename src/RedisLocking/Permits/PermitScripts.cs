@@ -18,7 +18,7 @@ internal static class PermitScripts
     public static RedisScript DowngradeFor(TimeSpan? holdOff) => holdOff is null ? Downgrade : LoadDowngrade(holdOff);
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
-        AcquireArguments: 6,
+        AcquireArgumentCount: 6,
         RedisScript.LoadWithSingle(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua"),
         RedisScript.LoadWithSingle(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
         RedisScript.Load("Permits/renew.lua").Unflagged(),

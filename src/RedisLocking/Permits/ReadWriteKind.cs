@@ -14,18 +14,18 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
     /// Returns the condition for a writer, or null for a reader. Pinning converts the lock to a sorted set, which it remains while it's held, and a
     /// writer's set has no other holders.
     /// </summary>
-    public override Condition? PinnedBy(LockKeys keys, string leaseId) =>
+    public override Condition? GetPinCondition(LockKeys keys, string leaseId) =>
         mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
 
     public override LockMode Mode => mode;
 
-    public override bool HasSeveralHolders => mode == LockMode.Read;
+    public override bool AllowsMultipleHolders => mode == LockMode.Read;
 
     /// <summary>
     /// Gets the maximum number of queue entries. Readers share one turn, so they get a full batch, and readers of a free lock
     /// rarely wait for another reader's reply.
     /// </summary>
-    public override int MostPlaces => mode == LockMode.Read ? 64 : 1;
+    public override int MaxQueueEntries => mode == LockMode.Read ? 64 : 1;
 
-    public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new ReadWriteLease(mode, locks, hold, token, pass);
+    public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new ReadWriteLease(mode, locks, entry, token, pass);
 }

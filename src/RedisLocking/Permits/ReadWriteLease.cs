@@ -6,8 +6,8 @@ using RedisLocking.Leases;
 namespace RedisLocking.Permits;
 
 /// <summary>Represents the lease of a reader or a writer.</summary>
-internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold hold, FencingToken token, int pass)
-    : RedisLease(hold, token, pass), IReadWriteLease
+internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEntry entry, FencingToken token, int pass)
+    : RedisLease(entry, token, pass), IReadWriteLease
 {
     public LockMode Mode => mode;
 
@@ -30,16 +30,16 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         // Readers that were already disposed, and a previous upgrade that was canceled, must not cause a conflict for this upgrade.
-        await Hold.Host.CleanedUpAsync(Name).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Entry.Host.WaitForCleanupAsync(Name).WaitAsync(cancellationToken).ConfigureAwait(false);
         ThrowIfLost();
-        FlowLeases.Lend(this);
-        if (await locks.UpgradeAsync(Hold, wait, cancellationToken).ConfigureAwait(false) is { } writer)
+        FlowLeases.AddToFlow(this);
+        if (await locks.UpgradeAsync(Entry, wait, cancellationToken).ConfigureAwait(false) is { } writer)
             return await TakeOverAsync(writer, LockMode.Write).ConfigureAwait(false);
 
         // The upgrade failed either because there are other readers or because this lease is lost. Check which one it is.
-        var failure = await ReadWriteLocks.ConfirmAsync(Hold).ConfigureAwait(false);
+        var failure = await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
         ThrowIfLost();
-        return failure is null ? null : throw LockCoordinator.Unavailable(Name, failure);
+        return failure is null ? null : throw LockCoordinator.CreateUnavailableException(Name, failure);
     }
 
     private async ValueTask<ILockLease> DowngradeAsync()
@@ -47,14 +47,14 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
         ThrowIfLost();
 
         // A release must not pass on an entry that Redis is replacing. Check again after pinning, because a release might just have done so.
-        Hold.MarkPinned();
+        Entry.MarkPinned();
         ThrowIfLost();
-        if (await locks.DowngradeAsync(Hold).ConfigureAwait(false) is { } reader)
+        if (await locks.DowngradeAsync(Entry).ConfigureAwait(false) is { } reader)
             return await TakeOverAsync(reader, LockMode.Read).ConfigureAwait(false);
 
-        await ReadWriteLocks.ConfirmAsync(Hold).ConfigureAwait(false);
+        await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
         ThrowIfLost();
-        throw Hold.Loss.ToException(Name);
+        throw Entry.Loss.ToException(Name);
     }
 
     /// <summary>
@@ -70,7 +70,7 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
 
         ContinueAs((LockLease)next);
         EndExchanged();
-        Hold.Supersede();
+        Entry.Supersede();
         return next;
     }
 }

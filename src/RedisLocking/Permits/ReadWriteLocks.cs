@@ -35,19 +35,19 @@ internal sealed class ReadWriteLocks
     public ScriptedKind Writer { get; }
 
     /// <summary>Replaces a read lease with a write lease. Returns null if the upgrade fails with a conflict or the read lease is lost.</summary>
-    public ValueTask<ILockLease?> UpgradeAsync(Hold reader, TimeSpan wait, CancellationToken cancellationToken)
+    public ValueTask<ILockLease?> UpgradeAsync(LockEntry reader, TimeSpan wait, CancellationToken cancellationToken)
     {
         var upgrade = new UpgradeKind(reader.Id, this, _store, _services);
-        return _table.AcquireAsync(upgrade, reader.Keys, reader.For, wait, OnConflict.ReturnNull, cancellationToken);
+        return _table.AcquireAsync(upgrade, reader.Keys, reader.LeaseTerms, wait, OnConflict.ReturnNull, cancellationToken);
     }
 
     /// <summary>Replaces a write lease with a read lease. Returns null if the write lease is lost.</summary>
     /// <exception cref="LockUnavailableException">
     /// Redis didn't respond. If the script might have run, the write lease is lost, because other readers might now hold the lock.
     /// </exception>
-    public async Task<ILockLease?> DowngradeAsync(Hold writer)
+    public async Task<ILockLease?> DowngradeAsync(LockEntry writer)
     {
-        var id = Reader.NextId(writer.For.Owner);
+        var id = Reader.NextId(writer.LeaseTerms.Owner);
         var sent = TimeSpan.Zero;
         var token = await LeaseReplacement.RunAsync(
             writer,
@@ -59,23 +59,23 @@ internal sealed class ReadWriteLocks
             _store.OperationDeadline,
             "downgraded",
             () => _services.Sweep(_store, writer.Keys, id)).ConfigureAwait(false);
-        return token is { } granted ? _table.Adopt(Reader, writer.Keys, writer.For, id, LeaseClock.Deadline(sent, writer.Ttl), granted) : null;
+        return token is { } granted ? _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, id, LeaseClock.Deadline(sent, writer.Ttl), granted) : null;
     }
 
-    private async Task<long> DowngradeAsync(Hold writer, string readerId, TimeSpan deadline) =>
+    private async Task<long> DowngradeAsync(LockEntry writer, string readerId, TimeSpan deadline) =>
         (long)await _store.RunOnLockAsync(
             _downgrade,
             writer.Keys,
-            [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.Claim), _store.Channels],
+            [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.HandoffWindow), _store.Channels],
             deadline).ConfigureAwait(false);
 
     /// <summary>Checks whether Redis still has the lock entry, and marks it as lost if not.</summary>
     /// <returns>The failure if Redis didn't respond, in which case the next renewal performs the check. Otherwise, null.</returns>
-    public static async Task<StoreFailure?> ConfirmAsync(Hold hold)
+    public static async Task<StoreFailure?> ConfirmAsync(LockEntry entry)
     {
         try
         {
-            await hold.PinAsync().ConfigureAwait(false);
+            await entry.PinAsync().ConfigureAwait(false);
             return null;
         }
         catch (StoreFailure failure)

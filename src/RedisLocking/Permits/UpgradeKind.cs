@@ -9,12 +9,12 @@ namespace RedisLocking.Permits;
 /// if the upgrade fails.
 /// </summary>
 internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, ContentionServices services)
-    : ReadWriteKind(LockMode.Write, SuffixOf(readerId), locks, store, services)
+    : ReadWriteKind(LockMode.Write, GetIdSuffix(readerId), locks, store, services)
 {
     /// <summary>Gets false, because an upgrade goes ahead of all waiters, which are blocked by its reader.</summary>
     public override bool HasPermitQueue => false;
 
-    public override bool IsLeftUnlessTaken => true;
+    public override bool LeavesIfUnused => true;
 
     public override string ReaderId => readerId;
 
@@ -27,5 +27,5 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
         Sweep(keys, readerId);
     }
 
-    private static string SuffixOf(string readerId) => string.Concat(KindSuffix.Upgrade, readerId.AsSpan(readerId.LastIndexOf('/') + 1)[..^1]);
+    private static string GetIdSuffix(string readerId) => string.Concat(KindSuffix.Upgrade, readerId.AsSpan(readerId.LastIndexOf('/') + 1)[..^1]);
 }

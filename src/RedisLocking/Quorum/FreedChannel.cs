@@ -13,33 +13,33 @@ namespace RedisLocking.Quorum;
 internal sealed class FreedChannel(string channel, MonotonicClock clock, Random random) : IWakeChannel
 {
     /// <summary>About one or two round trips between servers. Processes that try within one round trip of each other split the votes.</summary>
-    private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(3);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
     private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
 
     // The latest lease ID with which this process waits, by lock key.
-    private readonly ConcurrentDictionary<string, string> _idOf = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _leaseIdByLockKey = new(StringComparer.Ordinal);
 
     /// <summary>Subscribes as soon as the connection is open.</summary>
     public void ListenOn(RedisConnection connection) => connection.WhenOpened(
-        multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, message) => Tell(message!)));
+        multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, message) => Notify(message!)));
 
     // A server remembers a waiting process only for one handoff window, and each poll by another process resets that time.
-    public TimeSpan LongestPause => WaitTimes.AskEvery;
+    public TimeSpan MaxPollInterval => WaitTimes.PollInterval;
 
-    public bool WantsEcho(TimeSpan now) => false;
+    public bool TryBeginProbe(TimeSpan now) => false;
 
     public void Add(string leaseId, IWakeable waiting)
     {
         _waiting[leaseId] = waiting;
-        _idOf[waiting.Keys.Lock] = leaseId;
+        _leaseIdByLockKey[waiting.Keys.Lock] = leaseId;
     }
 
     public void Remove(string leaseId)
     {
         if (_waiting.TryRemove(leaseId, out var waiting))
-            _idOf.TryRemove(new KeyValuePair<string, string>(waiting.Keys.Lock, leaseId));
+            _leaseIdByLockKey.TryRemove(new KeyValuePair<string, string>(waiting.Keys.Lock, leaseId));
     }
 
     public void OnSubscribed()
@@ -51,17 +51,17 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
     }
 
     /// <summary>
-    /// Makes the waiter for a lock retry after a random delay, because the lock might be free. <paramref name="times"/> scales the delay, and is
+    /// Makes the waiter for a lock retry after a random delay, because the lock might be free. <paramref name="factor"/> scales the delay, and is
     /// higher after a split vote.
     /// </summary>
-    public void Tell(string lockKey, int times = 1)
+    public void Notify(string lockKey, int factor = 1)
     {
-        if (_idOf.TryGetValue(lockKey, out var leaseId) && _waiting.TryGetValue(leaseId, out var waiting))
-            waiting.AskWithin(Pause(times));
+        if (_leaseIdByLockKey.TryGetValue(lockKey, out var leaseId) && _waiting.TryGetValue(leaseId, out var waiting))
+            waiting.PollWithin(GetRandomDelay(factor));
     }
 
-    /// <summary>Returns a random delay of up to <paramref name="times"/> × <see cref="Spread"/>.</summary>
-    public TimeSpan Pause(int times) => Spread * (times * random.NextDouble());
+    /// <summary>Returns a random delay of up to <paramref name="factor"/> × <see cref="MaxJitter"/>.</summary>
+    public TimeSpan GetRandomDelay(int factor) => MaxJitter * (factor * random.NextDouble());
 
     public Task CloseAsync(RedisConnection connection, TimeSpan timeout) =>
         connection.Current?.UnsubscribeAsync(_channel, onMessage: null, timeout, clock) ?? Task.CompletedTask;

@@ -5,7 +5,7 @@ namespace RedisLocking.Quorum;
 /// <summary>Represents the result of requesting a lock from the servers of a quorum.</summary>
 internal readonly record struct GrantOutcome
 {
-    public enum Kind
+    public enum GrantStatus
     {
         /// <summary>A majority has stored the lease and its fencing token.</summary>
         Granted,
@@ -23,7 +23,7 @@ internal readonly record struct GrantOutcome
         Unavailable,
     }
 
-    public Kind What { get; private init; }
+    public GrantStatus Status { get; private init; }
 
     public FencingToken Token { get; private init; }
 
@@ -43,11 +43,11 @@ internal readonly record struct GrantOutcome
     public StoreFailure? Failure { get; private init; }
 
     public static GrantOutcome Granted(long token, int tokens, bool othersWait) =>
-        new() { What = Kind.Granted, Token = new FencingToken(token), Tokens = tokens, OthersWait = othersWait };
+        new() { Status = GrantStatus.Granted, Token = new FencingToken(token), Tokens = tokens, OthersWait = othersWait };
 
-    public static GrantOutcome Held(long milliseconds) => new() { What = Kind.Held, Milliseconds = milliseconds };
+    public static GrantOutcome Held(long milliseconds) => new() { Status = GrantStatus.Held, Milliseconds = milliseconds };
 
-    public static GrantOutcome Split(StoreFailure? failure = null) => new() { What = Kind.Split, Failure = failure };
+    public static GrantOutcome Split(StoreFailure? failure = null) => new() { Status = GrantStatus.Split, Failure = failure };
 
-    public static GrantOutcome Unavailable(StoreFailure failure) => new() { What = Kind.Unavailable, Failure = failure };
+    public static GrantOutcome Unavailable(StoreFailure failure) => new() { Status = GrantStatus.Unavailable, Failure = failure };
 }

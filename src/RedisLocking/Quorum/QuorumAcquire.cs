@@ -22,24 +22,24 @@ namespace RedisLocking.Quorum;
 /// </para>
 /// </remarks>
 internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, ServerRejoin rejoin)
-    : IAnswerCounter
+    : IVoteCounter
 {
     private const int MillisecondBits = 28;
 
     // How long to wait for the remaining servers after a majority has responded, as a multiple of the time that the majority took.
-    private const int SettleTimeout = 3;
+    private const int SettleTimeFactor = 3;
     private static readonly TimeSpan MinSettleTime = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _gate = new();
-    private readonly TimeSpan _began = clock.Now;
-    private readonly TaskCompletionSource<GrantOutcome> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TimeSpan _startedAt = clock.Now;
+    private readonly TaskCompletionSource<GrantOutcome> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly int _majority = (servers.Count / 2) + 1;
     private readonly string _id = call.Id;
-    private readonly List<QuorumServer> _taken = [];
-    private readonly List<long> _refusals = [];
+    private readonly List<QuorumServer> _granted = [];
+    private readonly List<long> _rejections = [];
     private readonly List<StoreFailure> _failures = [];
-    private List<QuorumServer>? _mayHaveTaken;
-    private long _last;
+    private List<QuorumServer>? _mayHaveGranted;
+    private long _lastToken;
     private long _token;
     private int _tokens = call.Terms.Tokens;
     private int _written;
@@ -49,58 +49,58 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     private bool _isSettling;
     private GrantOutcome? _outcome;
 
-    public bool IsDecided => _end.Task.IsCompleted;
+    public bool IsDecided => _completion.Task.IsCompleted;
 
     /// <summary>
     /// Gets whether only the servers that haven't responded can decide the outcome, because a majority has responded inconclusively
     /// and no write-back is in flight.
     /// </summary>
-    private bool OnlyOthersCanTell =>
-        Unanswered > 0 && _taken.Count + _refusals.Count >= _majority
-        && (_token != 0 ? _written + _notWritten == _taken.Count : !IsHeld());
+    private bool DependsOnPendingServers =>
+        PendingVotes > 0 && _granted.Count + _rejections.Count >= _majority
+        && (_token != 0 ? _written + _notWritten == _granted.Count : !IsRejectedByMajority());
 
-    private int Unanswered => servers.Count - _taken.Count - _refusals.Count - _failures.Count;
+    private int PendingVotes => servers.Count - _granted.Count - _rejections.Count - _failures.Count;
 
     public Task<GrantOutcome> RunAsync()
     {
         foreach (var server in servers)
             (extends ? server.Extensions : server.Acquires).Send(new QuorumRequest(call, server, this, QuorumRequestKind.Grant, call.Argument));
-        return _end.Task;
+        return _completion.Task;
     }
 
     /// <summary>Fails the request because it has timed out.</summary>
-    public void GiveUp() => Do(() => End(GrantOutcome.Unavailable(Failure(PoolProbe.Starvation ?? "no majority responded in time"))));
+    public void TimeOut() => Apply(() => Complete(GrantOutcome.Unavailable(CreateFailure(ThreadPoolProbe.Starvation ?? "no majority responded in time"))));
 
-    public void OnReply(QuorumRequest vote, long reply) => Do(() => vote.Kind switch
+    public void OnReply(QuorumRequest vote, long reply) => Apply(() => vote.Kind switch
     {
-        QuorumRequestKind.Grant when reply == QuorumScripts.NoMember => OnNoMember(vote.Server),
-        QuorumRequestKind.Grant when (extends ? reply != 0 : reply > 0) => OnTaken(vote.Server, reply),
-        QuorumRequestKind.Grant => OnRefused(reply),
+        QuorumRequestKind.Grant when reply == QuorumScripts.NotMember => OnNotMember(vote.Server),
+        QuorumRequestKind.Grant when (extends ? reply != 0 : reply > 0) => OnGranted(vote.Server, reply),
+        QuorumRequestKind.Grant => OnRejected(reply),
         QuorumRequestKind.WriteBack => OnWritten(reply != 0),
         _ => OnReleased(),
     });
 
-    public void OnFailure(QuorumRequest vote, StoreFailure failure) => Do(() => vote.Kind switch
+    public void OnFailure(QuorumRequest vote, StoreFailure failure) => Apply(() => vote.Kind switch
     {
         QuorumRequestKind.Grant => OnVoteFailed(vote.Server, failure),
         QuorumRequestKind.WriteBack => OnWritten(isWritten: false),
         _ => OnReleased(),
     });
 
-    private void Do(Func<List<(QuorumServer Server, QuorumRequestKind Kind)>?> transition)
+    private void Apply(Func<List<(QuorumServer Server, QuorumRequestKind Kind)>?> transition)
     {
-        List<(QuorumServer Server, QuorumRequestKind Kind)>? sent;
-        GrantOutcome? end;
+        List<(QuorumServer Server, QuorumRequestKind Kind)>? requests;
+        GrantOutcome? result;
         lock (_gate)
         {
-            sent = transition();
+            requests = transition();
 
             // Report a split vote only after its votes are released.
-            var isReleasingSplit = _releasing != 0 && _outcome is { What: GrantOutcome.Kind.Split };
-            end = isReleasingSplit ? null : _outcome;
+            var isReleasingSplit = _releasing != 0 && _outcome is { Status: GrantOutcome.GrantStatus.Split };
+            result = isReleasingSplit ? null : _outcome;
         }
 
-        foreach (var (server, kind) in sent ?? [])
+        foreach (var (server, kind) in requests ?? [])
         {
             if (kind == QuorumRequestKind.WriteBack)
             {
@@ -113,11 +113,11 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
             }
         }
 
-        if (end is { } outcome)
-            _end.TrySetResult(outcome);
+        if (result is { } outcome)
+            _completion.TrySetResult(outcome);
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnTaken(QuorumServer server, long reply)
+    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnGranted(QuorumServer server, long reply)
     {
         if (_outcome is { } outcome)
         {
@@ -129,44 +129,44 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 
         var last = Math.Abs(reply);
         _othersWait |= reply < 0;
-        _taken.Add(server);
+        _granted.Add(server);
         if (_token != 0)
             return last <= _token ? [(server, QuorumRequestKind.WriteBack)] : OnWritten(isWritten: false);
 
-        _last = Math.Max(_last, last);
-        if (_taken.Count < _majority)
+        _lastToken = Math.Max(_lastToken, last);
+        if (_granted.Count < _majority)
             return Decide();
         var now = (clock.Provider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        _token = Math.Max(_last, now);
+        _token = Math.Max(_lastToken, now);
 
         // If all servers lose their counters, the clock must have passed every reserved token by the end of their hold-off.
         _tokens = (int)Math.Clamp(now + (long)(rejoin.HoldOff.TotalMicroseconds / 2) - _token, 1, _tokens);
-        return [.. _taken.Select(taken => (taken, QuorumRequestKind.WriteBack))];
+        return [.. _granted.Select(granted => (granted, QuorumRequestKind.WriteBack))];
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnRefused(long reply)
+    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnRejected(long reply)
     {
-        _refusals.Add(-reply);
+        _rejections.Add(-reply);
         return Decide();
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNoMember(QuorumServer server)
+    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNotMember(QuorumServer server)
     {
         rejoin.Begin(server);
         var message = $"{server.Name} has lost its data and is held off";
-        return OnUnanswered(new StoreFailure(message, mayHaveRun: false, innerException: null) { IsLasting = true });
+        return OnNoVote(new StoreFailure(message, mayHaveRun: false, innerException: null) { IsPermanent = true });
     }
 
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnVoteFailed(QuorumServer server, StoreFailure failure)
     {
         if (failure.MayHaveRun && _outcome is null)
-            (_mayHaveTaken ??= []).Add(server);
+            (_mayHaveGranted ??= []).Add(server);
         else if (failure.MayHaveRun && !KeepsVotes(_outcome!.Value))
-            server.Unanswered.Add(call.Keys, _id);
-        return OnUnanswered(new StoreFailure($"{server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsLasting = failure.IsLasting });
+            server.ReleaseRetries.Add(call.Keys, _id);
+        return OnNoVote(new StoreFailure($"{server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsPermanent = failure.IsPermanent });
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnUnanswered(StoreFailure failure)
+    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNoVote(StoreFailure failure)
     {
         _failures.Add(failure);
         return Decide();
@@ -190,8 +190,8 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         if (_outcome is not null)
             return null;
         if (_written >= _majority)
-            return End(GrantOutcome.Granted(_token, _tokens, _othersWait));
-        if (!extends && OnlyOthersCanTell)
+            return Complete(GrantOutcome.Granted(_token, _tokens, _othersWait));
+        if (!extends && DependsOnPendingServers)
         {
             // The remaining servers could determine whether this caller or another one has a majority, but they might never respond.
             if (!_isSettling)
@@ -199,77 +199,77 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
             return null;
         }
 
-        var canStillSucceed = _taken.Count - _notWritten + Unanswered >= _majority;
+        var canStillSucceed = _granted.Count - _notWritten + PendingVotes >= _majority;
         if (canStillSucceed)
             return null;
         if (_token != 0)
-            return End(NotWritten());
+            return Complete(CreateWriteBackFailure());
 
-        var answered = _taken.Count + _refusals.Count;
-        if (answered < _majority)
-            return answered + Unanswered >= _majority ? null : End(GrantOutcome.Unavailable(Failure("too few responded")));
-        return End(IsHeld() ? GrantOutcome.Held(FreeIn()) : GrantOutcome.Split());
+        var responded = _granted.Count + _rejections.Count;
+        if (responded < _majority)
+            return responded + PendingVotes >= _majority ? null : Complete(GrantOutcome.Unavailable(CreateFailure("too few responded")));
+        return Complete(IsRejectedByMajority() ? GrantOutcome.Held(GetMillisecondsUntilFree()) : GrantOutcome.Split());
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? End(GrantOutcome outcome)
+    private List<(QuorumServer Server, QuorumRequestKind Kind)>? Complete(GrantOutcome outcome)
     {
         if (_outcome is not null)
             return null;
         _outcome = outcome;
         if (KeepsVotes(outcome))
             return null;
-        _mayHaveTaken?.ForEach(server => server.Unanswered.Add(call.Keys, _id));
-        _releasing = _taken.Count;
-        return [.. _taken.Select(taken => (taken, QuorumRequestKind.Release))];
+        _mayHaveGranted?.ForEach(server => server.ReleaseRetries.Add(call.Keys, _id));
+        _releasing = _granted.Count;
+        return [.. _granted.Select(granted => (granted, QuorumRequestKind.Release))];
     }
 
     // A lease that couldn't be extended might still have a holder, so its coordinator releases it.
-    private bool KeepsVotes(GrantOutcome outcome) => extends || outcome.What == GrantOutcome.Kind.Granted;
+    private bool KeepsVotes(GrantOutcome outcome) => extends || outcome.Status == GrantOutcome.GrantStatus.Granted;
 
     /// <summary>Waits briefly for the remaining servers, and then decides without them.</summary>
     private async Task SettleAsync()
     {
         _isSettling = true;
-        var patience = (clock.Now - _began) * SettleTimeout;
-        await Task.Delay(patience > MinSettleTime ? patience : MinSettleTime, clock.Provider).ConfigureAwait(false);
-        Do(() =>
+        var timeout = (clock.Now - _startedAt) * SettleTimeFactor;
+        await Task.Delay(timeout > MinSettleTime ? timeout : MinSettleTime, clock.Provider).ConfigureAwait(false);
+        Apply(() =>
         {
             _isSettling = false;
-            if (!OnlyOthersCanTell)
+            if (!DependsOnPendingServers)
                 return null;
-            return End(_token != 0 ? NotWritten() : GrantOutcome.Split());
+            return Complete(_token != 0 ? CreateWriteBackFailure() : GrantOutcome.Split());
         });
     }
 
     // A caller that extends its own lease must not conclude from a failed write-back that the lease is lost.
-    private GrantOutcome NotWritten()
+    private GrantOutcome CreateWriteBackFailure()
     {
-        var failure = Failure("the token could not be written back to a majority");
+        var failure = CreateFailure("the token could not be written back to a majority");
         return extends ? GrantOutcome.Unavailable(failure) : GrantOutcome.Split(failure);
     }
 
     // Returns whether another caller has a majority. For an extension, returns whether a majority of the servers doesn't have the lease.
-    private bool IsHeld() => extends
-        ? _refusals.Count >= _majority
-        : _refusals.Count > 0 && _refusals.CountBy(static refusal => refusal >> MillisecondBits).Max(static votes => votes.Value) >= _majority;
+    private bool IsRejectedByMajority() => extends
+        ? _rejections.Count >= _majority
+        : _rejections.Count > 0 && _rejections.CountBy(static rejection => rejection >> MillisecondBits).Max(static votes => votes.Value) >= _majority;
 
     // Returns the time until enough of the rejecting servers are free to form a majority with the servers that are already free.
-    private long FreeIn()
+    private long GetMillisecondsUntilFree()
     {
         if (extends)
             return 0;
-        var left = _refusals.ConvertAll(static refusal => refusal & ((1L << MillisecondBits) - 1));
-        left.Sort();
-        return left[Math.Clamp(_majority - _taken.Count - 1, 0, left.Count - 1)];
+        var ttls = _rejections.ConvertAll(static rejection => rejection & ((1L << MillisecondBits) - 1));
+        ttls.Sort();
+        return ttls[Math.Clamp(_majority - _granted.Count - 1, 0, ttls.Count - 1)];
     }
 
-    private StoreFailure Failure(string what) => new(
-        $"{what}: of {servers.Count} servers {_taken.Count} granted the lock, {_refusals.Count} did not, "
-        + $"and {_failures.Count + Unanswered} did not respond"
+    private StoreFailure CreateFailure(string reason) => new(
+        $"{reason}: of {servers.Count} servers {_granted.Count} granted the lock, {_rejections.Count} did not, "
+        + $"and {_failures.Count + PendingVotes} did not respond"
         + (_failures.Count > 0 ? $" ({string.Join("; ", _failures.Select(static failure => failure.Message).Distinct(StringComparer.Ordinal))})" : ""),
-        mayHaveRun: Unanswered > 0 || _failures.Exists(static failure => failure.MayHaveRun),
+        mayHaveRun: PendingVotes > 0 || _failures.Exists(static failure => failure.MayHaveRun),
         _failures.FirstOrDefault())
     {
-        IsLasting = _failures.Count(static failure => failure.IsLasting) > servers.Count - _majority,
+        IsPermanent = _failures.Count(static failure => failure.IsPermanent) > servers.Count - _majority,
     };
 }

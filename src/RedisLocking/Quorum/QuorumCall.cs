@@ -6,7 +6,7 @@ namespace RedisLocking.Quorum;
 /// Counts the votes for a renewal or release, to which each server replies with yes or no. The result is known as soon as a majority agrees, or as
 /// soon as so many servers have failed that no majority is possible.
 /// </summary>
-internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? onOthersWait = null) : IAnswerCounter
+internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? onOthersWait = null) : IVoteCounter
 {
     private const long OthersWait = 2;
 
@@ -52,13 +52,13 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
         lock (_gate)
         {
             yes = _yes >= _majority;
-            var isOpen = !yes && _no < _majority;
+            var hasNoMajority = !yes && _no < _majority;
             var pending = servers - _yes - _no - _failed;
             var canReachMajority = Math.Max(_yes, _no) + pending >= _majority;
-            if (_decided || (isOpen && canReachMajority))
+            if (_decided || (hasNoMajority && canReachMajority))
                 return;
             _decided = true;
-            failure = isOpen ? _failure : null;
+            failure = hasNoMajority ? _failure : null;
             othersWait = _othersWait;
         }
 

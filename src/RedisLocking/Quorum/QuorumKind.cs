@@ -12,6 +12,6 @@ internal sealed class QuorumKind(QuorumStore store, ContentionServices services)
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
         throw new NotSupportedException("A transaction on one Redis server cannot depend on a lease of a quorum. Check its fencing token at the resource.");
 
-    public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) =>
+    public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) =>
         throw new NotSupportedException("A lease of a quorum cannot be detached. Use a provider on one Redis server for detached leases.");
 }

@@ -3,7 +3,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Quorum;
 
 /// <summary>Counts the replies from the servers of a quorum.</summary>
-internal interface IAnswerCounter
+internal interface IVoteCounter
 {
     /// <summary>Gets whether the result is known, so that calls that haven't been sent yet are no longer needed.</summary>
     bool IsDecided { get; }
@@ -14,7 +14,7 @@ internal interface IAnswerCounter
 }
 
 /// <summary>Represents the part of a quorum call that is sent to one server.</summary>
-internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnswerCounter counter, QuorumRequestKind kind, string argument) : BatchedCall
+internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IVoteCounter counter, QuorumRequestKind kind, string argument) : BatchedCall
 {
     private readonly string _id = call.Id;
 
@@ -32,7 +32,7 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
     public override string Argument => argument;
 
     // Renewals and releases are sent to every server, even after a majority has responded.
-    public override bool IsWanted => kind is QuorumRequestKind.Renew or QuorumRequestKind.Release || !counter.IsDecided;
+    public override bool IsNeeded => kind is QuorumRequestKind.Renew or QuorumRequestKind.Release || !counter.IsDecided;
 
     public override BatchedTerms Terms { get; } = kind is QuorumRequestKind.Release or QuorumRequestKind.WriteBack ? default : call.Terms;
 
@@ -42,7 +42,7 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
     {
         // Read the ID from the argument, because the call might already have a new ID for its next attempt.
         if (kind == QuorumRequestKind.Release)
-            server.Unanswered.Add(Keys, argument.Split(' ')[0], NotBefore);
+            server.ReleaseRetries.Add(Keys, argument.Split(' ')[0], NotBefore);
         counter.OnFailure(this, failure);
     }
 }

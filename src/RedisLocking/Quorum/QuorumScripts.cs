@@ -6,7 +6,7 @@ namespace RedisLocking.Quorum;
 internal static class QuorumScripts
 {
     /// <summary>The reply from a server that doesn't vote because it was restarted or has lost its data.</summary>
-    public const long NoMember = -4503599627370496;
+    public const long NotMember = -4503599627370496;
 
     public static readonly RedisScript Acquire = RedisScript.Load("Quorum/acquire.lua");
     public static readonly RedisScript Extend = RedisScript.Load("Quorum/extend.lua");

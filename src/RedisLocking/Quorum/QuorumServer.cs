@@ -17,24 +17,24 @@ internal sealed class QuorumServer
         _operationDeadline = operationDeadline;
         Name = name;
         Connection = connection;
-        Runner = new ScriptRunner(connection, keys, host.Clock) { WhyNoCluster = "it is sharded, and a quorum needs servers without hash slots" };
-        var remembered = (RedisValue)LeaseClock.Milliseconds(WaitTimes.Claim);
-        var freed = (RedisValue)keys.FreedChannel;
-        Acquires = Share(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) =>
+        Runner = new ScriptRunner(connection, keys, host.Clock) { ClusterUnsupportedReason = "it is sharded, and a quorum needs servers without hash slots" };
+        var waiterTtl = (RedisValue)LeaseClock.Milliseconds(WaitTimes.HandoffWindow);
+        var freedChannel = (RedisValue)keys.FreedChannel;
+        Acquires = CreateQueue(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) =>
         {
             arguments[0] = terms.Milliseconds;
-            arguments[1] = remembered;
+            arguments[1] = waiterTtl;
         }));
-        Extensions = Share(new BatchedScript(
+        Extensions = CreateQueue(new BatchedScript(
             QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds));
-        WriteBacks = Share(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
-        Renewals = Share(BatchedScript.ForRenewals(QuorumScripts.Renew));
-        Releases = Share(new BatchedScript(
-            QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freed));
-        MinHolds = Share(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
-        Unanswered = new UnansweredReleases(Releases, host.Wheel);
+        WriteBacks = CreateQueue(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
+        Renewals = CreateQueue(BatchedScript.ForRenewals(QuorumScripts.Renew));
+        Releases = CreateQueue(new BatchedScript(
+            QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freedChannel));
+        MinHolds = CreateQueue(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
+        ReleaseRetries = new ReleaseRetryQueue(Releases, host.Wheel);
 
-        BatchingQueue Share(BatchedScript shared) => new(shared, Runner, host.Wheel, host.Metrics, operationDeadline);
+        BatchingQueue CreateQueue(BatchedScript script) => new(script, Runner, host.Wheel, host.Metrics, operationDeadline);
     }
 
     /// <summary>Gets the address of the server, for use in messages.</summary>
@@ -56,7 +56,7 @@ internal sealed class QuorumServer
 
     public BatchingQueue MinHolds { get; }
 
-    public UnansweredReleases Unanswered { get; }
+    public ReleaseRetryQueue ReleaseRetries { get; }
 
     /// <summary>Waits until the votes of this process are released on this server, which might lag behind the majority.</summary>
     public async Task DrainAsync()
@@ -68,21 +68,21 @@ internal sealed class QuorumServer
         // one for their releases.
         for (var round = 0; round < 2; round++)
         {
-            var last = new Answer(Runner.Keys.Of(HealthCheckLock.Name), leaseId: "");
-            Releases.Send(last);
-            await ((Task)last.Reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var barrier = new AwaitableCall(Runner.Keys.ForLock(HealthCheckLock.Name), leaseId: "");
+            Releases.Send(barrier);
+            await ((Task)barrier.Reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Unanswered.TryAsync().ConfigureAwait(false);
+        await ReleaseRetries.SendDueAsync().ConfigureAwait(false);
     }
 
     /// <summary>Reads the server's membership, or makes it a member. The header of <c>admit.lua</c> describes the arguments.</summary>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
-    public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long othersLast = 0, bool isUnused = false)
+    public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long lastTokenOfOthers = 0, bool isUnused = false)
     {
         var reply = (RedisResult[])(await Runner.RunAsync(
-            QuorumScripts.Admit, _ => [Runner.Keys.TokenOfSlot(slot: 0, cluster: false)],
-            [LeaseClock.Milliseconds(holdOff), mark, othersLast, isUnused ? 1 : 0], Runner.Clock.Now + _operationDeadline).ConfigureAwait(false))!;
+            QuorumScripts.Admit, _ => [Runner.Keys.GetSlotCounter(slot: 0, cluster: false)],
+            [LeaseClock.Milliseconds(holdOff), mark, lastTokenOfOthers, isUnused ? 1 : 0], Runner.Clock.Now + _operationDeadline).ConfigureAwait(false))!;
         return new Membership((int)reply[0] == 1, (long)reply[1], TimeSpan.FromMilliseconds((long)reply[2]), (string)reply[3]!);
     }
 
@@ -93,7 +93,7 @@ internal sealed class QuorumServer
         var deadline = Runner.Clock.Now + _operationDeadline;
         var info = await Runner.RunAsync(
             deadline,
-            (client, until) => Runner.AnswerAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until),
+            (client, until) => Runner.WaitForReplyAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until),
             deadline).ConfigureAwait(false);
         return info.ToString();
     }

@@ -16,13 +16,13 @@ namespace RedisLocking.Quorum;
 /// </summary>
 internal sealed class QuorumStore : ILockStore
 {
-    private const int MostAttempts = 10;
+    private const int MaxAttempts = 10;
 
     private readonly IReadOnlyList<QuorumServer> _servers;
     private readonly MonotonicClock _clock;
     private readonly FreedChannel _freed;
     private readonly ServerRejoin _admission;
-    private readonly FirstUse _firstUse;
+    private readonly UnusedServerAdmission _firstUse;
 
     // The locks that this process has just released while other processes were waiting. It lets those processes try first.
     private readonly ConcurrentDictionary<string, TimeSpan> _yielding = new(StringComparer.Ordinal);
@@ -32,7 +32,7 @@ internal sealed class QuorumStore : ILockStore
         MonotonicClock clock,
         FreedChannel freed,
         ServerRejoin admission,
-        FirstUse firstUse,
+        UnusedServerAdmission firstUse,
         TimeSpan operationDeadline)
     {
         _servers = servers;
@@ -42,20 +42,20 @@ internal sealed class QuorumStore : ILockStore
         _firstUse = firstUse;
         OperationDeadline = operationDeadline;
         Acquires = new QuorumQueue(clock, operationDeadline, call => _ = AcquireAsync(call));
-        Renewals = new QuorumQueue(clock, operationDeadline, call => AskAll(call, QuorumRequestKind.Renew, new QuorumCall(call, servers.Count)));
+        Renewals = new QuorumQueue(clock, operationDeadline, call => SendToAll(call, QuorumRequestKind.Renew, new QuorumCall(call, servers.Count)));
         Releases = new QuorumQueue(clock, operationDeadline, call =>
         {
             var ballot = new QuorumCall(call, servers.Count, othersWait => Yield(call.Keys.Lock, othersWait));
-            AskAll(call, QuorumRequestKind.Release, ballot);
+            SendToAll(call, QuorumRequestKind.Release, ballot);
         });
     }
 
     public TimeSpan OperationDeadline { get; }
 
-    public bool WasReached => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
+    public bool WasConnected => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
 
     // A failed attempt releases its votes, so any that remain are about to be removed.
-    public bool KeepsUnansweredGrants => false;
+    public bool CanRecoverLostReplies => false;
 
     public ICallQueue Acquires { get; }
 
@@ -63,60 +63,60 @@ internal sealed class QuorumStore : ILockStore
 
     public ICallQueue Renewals { get; }
 
-    public ICallQueue? Stays => null;
+    public ICallQueue? KeepAlives => null;
 
-    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
+    public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
         // There's no queue to poll. Trying again requires a new ID, because each ID requests only one vote from each server.
         if (!joins)
-            return new AskReply(AskResult.Gone, 0, InFront: 0, HasOtherPermitCount: false);
+            return new AcquireReply(AcquireStatus.NotInQueue, 0, WaitersAhead: 0, HasOtherPermitCount: false);
         if (_yielding.TryRemove(keys.Lock, out var until) && until > _clock.Now)
             await Task.Delay(until - _clock.Now, _clock.Provider).ConfigureAwait(false);
 
-        var call = new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), mark: "?");
-        var outcome = await GrantAsync(call, extends: false, deadline).ConfigureAwait(false);
-        if (outcome.What == GrantOutcome.Kind.Split)
-            _freed.Tell(keys.Lock, times: 2);
-        return outcome.What switch
+        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), mark: "?");
+        var outcome = await RequestVotesAsync(call, extends: false, deadline).ConfigureAwait(false);
+        if (outcome.Status == GrantOutcome.GrantStatus.Split)
+            _freed.Notify(keys.Lock, factor: 2);
+        return outcome.Status switch
         {
-            GrantOutcome.Kind.Granted =>
-                new AskReply(AskResult.Granted, outcome.Token.Value, InFront: 0, HasOtherPermitCount: false) { Tokens = outcome.Tokens },
+            GrantOutcome.GrantStatus.Granted =>
+                new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false) { Tokens = outcome.Tokens },
             _ when outcome.Failure is { } failure => throw failure,
-            _ => new AskReply(AskResult.Queued, outcome.Milliseconds, InFront: 0, HasOtherPermitCount: false),
+            _ => new AcquireReply(AcquireStatus.Queued, outcome.Milliseconds, WaitersAhead: 0, HasOtherPermitCount: false),
         };
     }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
     {
-        var call = new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens));
-        var outcome = await GrantAsync(call, extends: true, deadline).ConfigureAwait(false);
-        return outcome.What switch
+        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens));
+        var outcome = await RequestVotesAsync(call, extends: true, deadline).ConfigureAwait(false);
+        return outcome.Status switch
         {
-            GrantOutcome.Kind.Granted => new ExtendReply(outcome.Token.Value, outcome.Tokens, outcome.OthersWait),
-            GrantOutcome.Kind.Unavailable => throw outcome.Failure!,
+            GrantOutcome.GrantStatus.Granted => new ExtendReply(outcome.Token.Value, outcome.Tokens, outcome.OthersWait),
+            GrantOutcome.GrantStatus.Unavailable => throw outcome.Failure!,
             _ => default, // Too few servers have the lease, regardless of the servers that didn't respond.
         };
     }
 
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId)
     {
-        var answer = new Answer(keys, leaseId);
-        Releases.Send(answer);
-        return await answer.Reply.ConfigureAwait(false) != 0;
+        var call = new AwaitableCall(keys, leaseId);
+        Releases.Send(call);
+        return await call.Reply.ConfigureAwait(false) != 0;
     }
 
-    public async Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end)
+    public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd completion)
     {
-        var left = end.MostLeftAt(_clock.Now);
-        if (left == 0)
+        var remaining = completion.GetMaxRemainingMilliseconds(_clock.Now);
+        if (remaining == 0)
             return await LeaveAsync(keys, leaseId).ConfigureAwait(false);
 
-        var answer = new Answer(keys, leaseId);
-        var ballot = new QuorumCall(answer, _servers.Count);
-        var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.Released(leaseId)} {left}");
+        var call = new AwaitableCall(keys, leaseId);
+        var ballot = new QuorumCall(call, _servers.Count);
+        var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.Released(leaseId)} {remaining}");
         foreach (var server in _servers)
-            server.MinHolds.Send(new QuorumRequest(answer, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
-        return await answer.Reply.ConfigureAwait(false) != 0;
+            server.MinHolds.Send(new QuorumRequest(call, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = completion.Time });
+        return await call.Reply.ConfigureAwait(false) != 0;
     }
 
     // Acquires the lock for a caller that doesn't wait. A split vote is retried, because one of the concurrent callers must succeed.
@@ -126,25 +126,25 @@ internal sealed class QuorumStore : ILockStore
         for (var attempt = 1; ; attempt++)
         {
             call.OnSending(_clock.Now);
-            var outcome = await GrantAsync(call, extends: false, call.Deadline).ConfigureAwait(false);
-            switch (outcome.What)
+            var outcome = await RequestVotesAsync(call, extends: false, call.Deadline).ConfigureAwait(false);
+            switch (outcome.Status)
             {
-                case GrantOutcome.Kind.Granted:
+                case GrantOutcome.GrantStatus.Granted:
                     if (outcome.Tokens < call.Terms.Tokens)
                         call.OnFewerTokens(outcome.Tokens);
                     call.OnReply(outcome.Token.Value);
                     return;
-                case GrantOutcome.Kind.Unavailable
-                    when mayBeFirstUse && outcome.Failure!.IsLasting && await _firstUse.TryAsync(call.Deadline).ConfigureAwait(false):
+                case GrantOutcome.GrantStatus.Unavailable
+                    when mayBeFirstUse && outcome.Failure!.IsPermanent && await _firstUse.TryAdmitAsync(call.Deadline).ConfigureAwait(false):
                     // Retry even if the servers were found to be in use, because another process might just have admitted them.
                     mayBeFirstUse = false;
                     call.ChangeId();
                     continue;
-                case GrantOutcome.Kind.Unavailable:
+                case GrantOutcome.GrantStatus.Unavailable:
                     call.OnFailure(outcome.Failure!);
                     return;
-                case GrantOutcome.Kind.Split when attempt < MostAttempts:
-                    await Task.Delay(_freed.Pause(attempt), _clock.Provider).ConfigureAwait(false);
+                case GrantOutcome.GrantStatus.Split when attempt < MaxAttempts:
+                    await Task.Delay(_freed.GetRandomDelay(attempt), _clock.Provider).ConfigureAwait(false);
 
                     // Use a new ID, because a release from the previous attempt might still be in flight and must not remove a vote
                     // of the next attempt.
@@ -160,26 +160,26 @@ internal sealed class QuorumStore : ILockStore
         }
     }
 
-    private async Task<GrantOutcome> GrantAsync(BatchedCall call, bool extends, TimeSpan deadline)
+    private async Task<GrantOutcome> RequestVotesAsync(BatchedCall call, bool extends, TimeSpan deadline)
     {
         var ballot = new QuorumAcquire(call, _servers, _clock, extends, _admission);
-        var end = BlockedThread.Relay(ballot.RunAsync());
+        var completion = BlockedThread.Relay(ballot.RunAsync());
         try
         {
-            var left = deadline - _clock.Now;
-            var outcome = await end.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _clock.Provider).ConfigureAwait(false);
-            if (outcome.What != GrantOutcome.Kind.Unavailable)
-                _firstUse.End();
+            var remaining = deadline - _clock.Now;
+            var outcome = await completion.WaitAsync(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero, _clock.Provider).ConfigureAwait(false);
+            if (outcome.Status != GrantOutcome.GrantStatus.Unavailable)
+                _firstUse.MarkUsed();
             return outcome;
         }
         catch (TimeoutException)
         {
-            ballot.GiveUp();
-            return await end.ConfigureAwait(false);
+            ballot.TimeOut();
+            return await completion.ConfigureAwait(false);
         }
     }
 
-    private void AskAll(BatchedCall call, QuorumRequestKind kind, QuorumCall ballot)
+    private void SendToAll(BatchedCall call, QuorumRequestKind kind, QuorumCall ballot)
     {
         foreach (var server in _servers)
         {

@@ -16,11 +16,11 @@ namespace RedisLocking.Quorum;
 /// </remarks>
 internal sealed class ServerRejoin : IDisposable
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<QuorumServer, bool> _underWay = new();
+    private readonly ConcurrentDictionary<QuorumServer, bool> _inProgress = new();
     private readonly CancellationTokenSource _closed = new();
-    private readonly CancellationToken _end;
+    private readonly CancellationToken _closedToken;
     private readonly IReadOnlyList<QuorumServer> _servers;
     private readonly MonotonicClock _clock;
     private readonly TimeSpan _holdOff;
@@ -30,7 +30,7 @@ internal sealed class ServerRejoin : IDisposable
         _servers = servers;
         _clock = clock;
         _holdOff = holdOff;
-        _end = _closed.Token;
+        _closedToken = _closed.Token;
     }
 
     /// <summary>Gets how long a restarted server doesn't vote.</summary>
@@ -39,7 +39,7 @@ internal sealed class ServerRejoin : IDisposable
     /// <summary>Starts readmitting a server that has reported that it isn't a member. Does nothing if that's already in progress.</summary>
     public void Begin(QuorumServer server)
     {
-        if (!_end.IsCancellationRequested && _underWay.TryAdd(server, true))
+        if (!_closedToken.IsCancellationRequested && _inProgress.TryAdd(server, true))
             _ = AdmitAsync(server);
     }
 
@@ -65,8 +65,8 @@ internal sealed class ServerRejoin : IDisposable
     {
         try
         {
-            while (await StepAsync(server).ConfigureAwait(false) is { } pause)
-                await Task.Delay(pause, _clock.Provider, _end).ConfigureAwait(false);
+            while (await StepAsync(server).ConfigureAwait(false) is { } delay)
+                await Task.Delay(delay, _clock.Provider, _closedToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -74,7 +74,7 @@ internal sealed class ServerRejoin : IDisposable
         }
         finally
         {
-            _underWay.TryRemove(server, out _);
+            _inProgress.TryRemove(server, out _);
         }
     }
 
@@ -87,27 +87,27 @@ internal sealed class ServerRejoin : IDisposable
                 return null;
             if (state.HeldOffFor > TimeSpan.Zero)
                 return state.HeldOffFor;
-            if (await LastOfOthersAsync(server).ConfigureAwait(false) is not { } last)
-                return LookAgain;
+            if (await GetLastTokenOfOthersAsync(server).ConfigureAwait(false) is not { } last)
+                return RetryInterval;
             var admitted = await server.AdmitAsync(_holdOff, state.Mark, last).ConfigureAwait(false);
-            return admitted.IsMember ? null : LookAgain;
+            return admitted.IsMember ? null : RetryInterval;
         }
         catch (StoreFailure)
         {
-            return LookAgain;
+            return RetryInterval;
         }
     }
 
     /// <summary>Returns the greatest fencing token of the other servers, or null if too few of them are members and not all of them responded.</summary>
-    private async Task<long?> LastOfOthersAsync(QuorumServer server)
+    private async Task<long?> GetLastTokenOfOthersAsync(QuorumServer server)
     {
-        var answers = await Task.WhenAll(_servers.Where(other => other != server).Select(LookAsync)).ConfigureAwait(false);
-        var members = answers.Count(answer => answer is { IsMember: true });
-        var isEnough = members >= (_servers.Count / 2) + 1 || Array.TrueForAll(answers, answer => answer is not null);
-        return isEnough ? answers.Max(answer => answer?.Last ?? 0) : null;
+        var memberships = await Task.WhenAll(_servers.Where(other => other != server).Select(TryReadMembershipAsync)).ConfigureAwait(false);
+        var members = memberships.Count(membership => membership is { IsMember: true });
+        var isEnough = members >= (_servers.Count / 2) + 1 || Array.TrueForAll(memberships, membership => membership is not null);
+        return isEnough ? memberships.Max(membership => membership?.LastToken ?? 0) : null;
     }
 
-    private async Task<Membership?> LookAsync(QuorumServer server)
+    private async Task<Membership?> TryReadMembershipAsync(QuorumServer server)
     {
         try
         {

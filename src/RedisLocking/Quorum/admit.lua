@@ -8,7 +8,7 @@
 -- ARGV[1]  the waiting time in ms: the longest TTL
 -- ARGV[2]  the mark for which the tokens of the other servers were read, after its time had ended; '' to start, or to read the state
 -- ARGV[3]  the greatest of those tokens
--- ARGV[4]  1: no server has ever voted, so the time of that mark need not have ended (see Quorum/FirstUse.cs); otherwise 0
+-- ARGV[4]  1: no server has ever voted, so the time of that mark need not have ended (see Quorum/UnusedServerAdmission.cs); otherwise 0
 -- Returns  { 1, last, 0, '' }     the server is a member; its last token
 --          { 0, last, ms, mark }  the server waits for this time; 0: it needs the tokens of the other servers now
 -- Errors   LAYOUT: a key holds what this version did not write.

@@ -11,7 +11,7 @@ namespace RedisLocking.Replicas;
 /// </summary>
 internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
 {
-    private const int MostGrants = 256;
+    private const int MaxGrantsPerRound = 256;
     private const CommandFlags OnThisPrimary = ScriptRunner.OnPrimary | CommandFlags.NoRedirect;
 
     private static readonly RedisScript Confirm = RedisScript.Load("Replicas/confirm.lua");
@@ -21,17 +21,17 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private readonly long _milliseconds;
     private readonly TimeSpan _timeout;
     private readonly ScriptRunner _runner;
-    private readonly Rounds<PendingGrant, Answer?> _rounds;
+    private readonly Rounds<PendingGrant, Acknowledgment?> _rounds;
 
-    public ReplicaAcks(int replicas, TimeSpan patience, ScriptRunner runner, TimeSpan operationDeadline)
+    public ReplicaAcks(int replicas, TimeSpan replicaTimeout, ScriptRunner runner, TimeSpan operationDeadline)
     {
         _replicas = replicas;
-        _milliseconds = LeaseClock.Milliseconds(patience);
+        _milliseconds = LeaseClock.Milliseconds(replicaTimeout);
         _runner = runner;
-        _rounds = new(MostGrants, Send);
+        _rounds = new(MaxGrantsPerRound, Send);
 
         // An acquisition might have to wait for the WAIT command of the previous round.
-        _timeout = patience + operationDeadline;
+        _timeout = replicaTimeout + operationDeadline;
     }
 
     public ScriptRunner Runner => _runner;
@@ -40,13 +40,13 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     /// <exception cref="StoreFailure">Too few replicas acknowledged the lease, or the outcome is unknown. The caller must release the lock.</exception>
     public async Task WaitAsync(string lockKey, string leaseId)
     {
-        var answer = await AskAsync(new PendingGrant(lockKey, leaseId, _runner.Clock.Now + _timeout)).ConfigureAwait(false);
-        if (!answer.IsHeld)
-            throw Refusal("the server whose replicas were checked does not have the lease");
-        if (answer.Replicas < _replicas)
+        var acknowledgment = await GetAcknowledgmentAsync(new PendingGrant(lockKey, leaseId, _runner.Clock.Now + _timeout)).ConfigureAwait(false);
+        if (!acknowledgment.IsHeld)
+            throw CreateFailure("the server whose replicas were checked does not have the lease");
+        if (acknowledgment.Replicas < _replicas)
         {
-            throw Refusal(string.Create(
-                CultureInfo.InvariantCulture, $"only {answer.Replicas} of {_replicas} replicas acknowledged it within {_milliseconds} ms"));
+            throw CreateFailure(string.Create(
+                CultureInfo.InvariantCulture, $"only {acknowledgment.Replicas} of {_replicas} replicas acknowledged it within {_milliseconds} ms"));
         }
     }
 
@@ -54,43 +54,43 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
 
     public ValueTask DisposeAsync() => _runner.Connection.DisposeAsync();
 
-    private async Task<Answer> AskAsync(PendingGrant grant)
+    private async Task<Acknowledgment> GetAcknowledgmentAsync(PendingGrant grant)
     {
         while (true)
         {
             try
             {
-                if (await _runner.RunAsync(grant, JoinAsync, grant.Deadline, Confirm).ConfigureAwait(false) is { } answer)
-                    return answer;
+                if (await _runner.RunAsync(grant, JoinAsync, grant.Deadline, Confirm).ConfigureAwait(false) is { } acknowledgment)
+                    return acknowledgment;
             }
             catch (StoreFailure failure)
             {
                 // The call is safe to retry.
-                if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline - ScriptRunner.TooShort)
-                    throw Refusal("it is unknown whether replicas have acknowledged it: " + failure.Message, failure);
+                if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline - ScriptRunner.MinAttemptTime)
+                    throw CreateFailure("it is unknown whether replicas have acknowledged it: " + failure.Message, failure);
             }
         }
     }
 
-    private async Task<Answer?> JoinAsync(IConnectionMultiplexer client, PendingGrant grant)
+    private async Task<Acknowledgment?> JoinAsync(IConnectionMultiplexer client, PendingGrant grant)
     {
-        var primary = await _runner.AnswerAsync(PrimaryOf.KeyAsync(client, grant.LockKey), grant.Deadline).ConfigureAwait(false);
+        var primary = await _runner.WaitForReplyAsync(PrimaryLookup.FindAsync(client, grant.LockKey), grant.Deadline).ConfigureAwait(false);
         try
         {
-            return await _runner.AnswerAsync(_rounds.JoinAsync(primary, grant), grant.Deadline).ConfigureAwait(false);
+            return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grant), grant.Deadline).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
         {
-            return await _runner.AnswerAsync(_rounds.JoinAsync(primary, grant with { SendsScript = true }), grant.Deadline).ConfigureAwait(false);
+            return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grant with { SendsScript = true }), grant.Deadline).ConfigureAwait(false);
         }
     }
 
     // All commands are pipelined: one script for each hash slot, followed by WAIT.
-    private IEnumerable<Task<Answer?>> Send(IServer primary, List<PendingGrant> round)
+    private IEnumerable<Task<Acknowledgment?>> Send(IServer primary, List<PendingGrant> round)
     {
-        var sockets = SocketsOf(primary);
+        var sockets = GetSocketCount(primary);
         var confirmations = new Dictionary<PendingGrant, (Task<string?> Held, int Index)>(ReferenceEqualityComparer.Instance);
-        foreach (var slot in round.GroupBy(SharedTagOf, StringComparer.Ordinal))
+        foreach (var slot in round.GroupBy(GetGroupTag, StringComparer.Ordinal))
         {
             var held = ConfirmAsync(primary, _runner.Keys.Acks(slot.Key), [.. slot]);
             foreach (var (index, grant) in slot.Index())
@@ -101,15 +101,15 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         return round.Select(grant =>
         {
             var (held, index) = confirmations[grant];
-            return _runner.AnswerAsync(AnswerAsync(held, index, replicas), grant.Deadline);
+            return _runner.WaitForReplyAsync(CombineAsync(held, index, replicas), grant.Deadline);
         });
     }
 
     /// <summary>Returns the hash tag by which acquisitions are grouped into script calls, or null if the server has no hash slots.</summary>
-    private string? SharedTagOf(PendingGrant grant) => _runner.Connection.Cluster switch
+    private string? GetGroupTag(PendingGrant grant) => _runner.Connection.Cluster switch
     {
-        { NeedsEqualTags: true } => HashSlot.TagIn(grant.LockKey),
-        { IsKnownToBeCluster: true } => HashSlot.TagOf(HashSlot.OfKey(grant.LockKey)),
+        { NeedsEqualTags: true } => HashSlot.ExtractTag(grant.LockKey),
+        { IsKnownToBeCluster: true } => HashSlot.GetTag(HashSlot.FromKey(grant.LockKey)),
         _ => null,
     };
 
@@ -123,9 +123,9 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         RedisValue[] arguments = [KeyTtl, .. grants.Select(grant => (RedisValue)grant.LeaseId)];
         var database = primary.Multiplexer.GetDatabase();
         var held = Array.Exists(grants, grant => grant.SendsScript)
-            ? database.ExecuteAsync("EVAL", ScriptRunner.Eval(Confirm, keys, arguments), OnThisPrimary)
+            ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(Confirm, keys, arguments), OnThisPrimary)
             : database.ScriptEvaluateAsync(Confirm.Hash, keys, arguments, OnThisPrimary);
-        var reached = PrimaryOf.KeyAsync(primary.Multiplexer, keys[1]);
+        var reached = PrimaryLookup.FindAsync(primary.Multiplexer, keys[1]);
         await Task.WhenAll(held, reached).ConfigureAwait(false);
         var reachedServer = await reached.ConfigureAwait(false);
         return reachedServer.EndPoint.Equals(primary.EndPoint) ? (string?)await held.ConfigureAwait(false) : null;
@@ -138,31 +138,31 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private async Task<int?> CountReplicasAsync(IServer primary, long socketsBefore)
     {
         var replicas = (int)await primary.ExecuteAsync("WAIT", _replicas, _milliseconds).ConfigureAwait(false);
-        return SocketsOf(primary) == socketsBefore ? replicas : null;
+        return GetSocketCount(primary) == socketsBefore ? replicas : null;
     }
 
     // The script's error takes precedence, because it indicates whether the call can be retried on another server.
-    private static async Task<Answer?> AnswerAsync(Task<string?> confirmed, int index, Task<int?> counted)
+    private static async Task<Acknowledgment?> CombineAsync(Task<string?> confirmed, int index, Task<int?> counted)
     {
         await ((Task)counted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (await confirmed.ConfigureAwait(false) is not { } held)
             return null;
-        return await counted.ConfigureAwait(false) is { } replicas ? new Answer(held[index] == '1', replicas) : null;
+        return await counted.ConfigureAwait(false) is { } replicas ? new Acknowledgment(held[index] == '1', replicas) : null;
     }
 
     // Use the client's socket counter, because some managed services reject CLIENT ID.
-    private static long SocketsOf(IServer server) => server.GetCounters().Interactive.SocketCount;
+    private static long GetSocketCount(IServer server) => server.GetCounters().Interactive.SocketCount;
 
-    private static StoreFailure Refusal(string why, StoreFailure? failure = null) =>
-        new($"it was granted, but released again, because {why}", mayHaveRun: true, failure)
+    private static StoreFailure CreateFailure(string reason, StoreFailure? failure = null) =>
+        new($"it was granted, but released again, because {reason}", mayHaveRun: true, failure)
         {
-            OfLock = $"was granted, but released again, because {why}",
-            IsLasting = failure?.IsLasting ?? true,
+            LockProblem = $"was granted, but released again, because {reason}",
+            IsPermanent = failure?.IsPermanent ?? true,
         };
 
     private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline, bool SendsScript = false);
 
     /// <param name="IsHeld">Whether the server has the lease.</param>
     /// <param name="Replicas">The number of replicas that have the lease and all previous writes.</param>
-    private sealed record Answer(bool IsHeld, int Replicas);
+    private sealed record Acknowledgment(bool IsHeld, int Replicas);
 }

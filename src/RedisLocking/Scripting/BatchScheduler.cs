@@ -41,21 +41,21 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private const int MinInFlight = 4;
 
     // The number of calls that is enough to amortize the cost of a dispatch.
-    private const int FullBatch = BatchedScript.MostLocksAwaited;
+    private const int FullBatch = BatchedScript.MaxForegroundLocks;
 
     // The number of consecutive slow replies that indicates network latency rather than a temporary load spike.
-    private const int SlowAnswersOfNetwork = 32;
+    private const int SlowReplyThreshold = 32;
 
     // Longer than a dispatch takes over loopback, and about the best case between two machines.
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMicroseconds(250);
 
     private readonly Lock _gate = new();
     private readonly List<PendingCalls> _waiting = [];
-    private int _dispatches;
-    private int _calls;
+    private int _dispatchesInFlight;
+    private int _callsInFlight;
     private TimeSpan _lastDispatch;
     private bool _awaitsFlush;
-    private int _slowAnswers;
+    private int _slowReplies;
 
     /// <summary>Adds a call. Returns the batches to send now as a linked list, or null if there are none.</summary>
     /// <param name="pending">The pending calls to the same script.</param>
@@ -75,7 +75,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
                 _waiting.Insert(pending.GoesFirst ? 0 : _waiting.Count, pending);
             var next = TakeNext_NeedsGate(now, ref late, takesAll: !pending.InBackground && BlockedThread.Current is not null);
             pending.StartTimer(now);
-            needsFlush = next is null && !_awaitsFlush && _dispatches < maxInFlight && _slowAnswers == SlowAnswersOfNetwork;
+            needsFlush = next is null && !_awaitsFlush && _dispatchesInFlight < maxInFlight && _slowReplies == SlowReplyThreshold;
             _awaitsFlush |= needsFlush;
             return next;
         }
@@ -94,20 +94,20 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     }
 
     /// <summary>Removes a batch whose reply has arrived. Returns false if the batch was already abandoned.</summary>
-    /// <param name="answered">The batch.</param>
+    /// <param name="completed">The batch.</param>
     /// <param name="next">The batches to send now, or null.</param>
     /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
-    public bool TryEnd(ScriptBatch answered, out ScriptBatch? next, ref List<BatchedCall>? late)
+    public bool TryComplete(ScriptBatch completed, out ScriptBatch? next, ref List<BatchedCall>? late)
     {
         lock (_gate)
         {
             next = null;
-            if (answered.IsAbandoned)
+            if (completed.IsAbandoned)
                 return false;
             var now = clock.Now;
-            var isSlow = now - answered.Dispatch!.SentAt > 2 * MaxDelay;
-            _slowAnswers = isSlow ? Math.Min(_slowAnswers + 1, SlowAnswersOfNetwork) : 0;
-            End_NeedsGate(answered);
+            var isSlow = now - completed.Dispatch!.SentAt > 2 * MaxDelay;
+            _slowReplies = isSlow ? Math.Min(_slowReplies + 1, SlowReplyThreshold) : 0;
+            Remove_NeedsGate(completed);
             next = TakeNext_NeedsGate(now, ref late);
             return true;
         }
@@ -124,7 +124,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             var now = clock.Now;
             pending.TakeOverdue(now, ref late, ref abandoned);
             if (abandoned is not null)
-                abandoned.ForEach(End_NeedsGate);
+                abandoned.ForEach(Remove_NeedsGate);
             var next = TakeNext_NeedsGate(now, ref late);
             pending.RestartTimer(now);
             return next;
@@ -140,7 +140,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
 
     private ScriptBatch? TakeNext_NeedsGate(TimeSpan now, ref List<BatchedCall>? late, bool takesAll = false)
     {
-        if (_waiting.Count == 0 || !(takesAll || IsTime_NeedsGate(now)))
+        if (_waiting.Count == 0 || !(takesAll || ShouldDispatch_NeedsGate(now)))
             return null;
 
         var dispatch = new Dispatch { SentAt = now };
@@ -157,28 +157,28 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         _waiting.RemoveAll(static pending => pending.WaitingCount == 0);
         if (dispatch.First is not { } next)
             return null;
-        _dispatches++;
-        _calls += dispatch.Calls;
+        _dispatchesInFlight++;
+        _callsInFlight += dispatch.Calls;
         _lastDispatch = now;
         return next;
     }
 
-    private void End_NeedsGate(ScriptBatch batch)
+    private void Remove_NeedsGate(ScriptBatch batch)
     {
         batch.Pending.Remove(batch);
         var dispatch = batch.Dispatch!;
         if (!dispatch.Remove(batch))
             return;
-        _dispatches--;
-        _calls -= dispatch.Calls;
+        _dispatchesInFlight--;
+        _callsInFlight -= dispatch.Calls;
     }
 
-    private bool IsTime_NeedsGate(TimeSpan now)
+    private bool ShouldDispatch_NeedsGate(TimeSpan now)
     {
         if (!cluster.IsKnownToBeNoCluster)
-            return cluster.IsKnownToBeCluster || _dispatches < MaxInFlightUntilProbed;
-        return _dispatches < maxInFlight
-            && (_calls < MinInFlight || WaitingCount_NeedsGate() >= Math.Min(_calls, FullBatch) || now - _lastDispatch >= MaxDelay);
+            return cluster.IsKnownToBeCluster || _dispatchesInFlight < MaxInFlightUntilProbed;
+        return _dispatchesInFlight < maxInFlight
+            && (_callsInFlight < MinInFlight || WaitingCount_NeedsGate() >= Math.Min(_callsInFlight, FullBatch) || now - _lastDispatch >= MaxDelay);
     }
 
     private int WaitingCount_NeedsGate()
@@ -192,7 +192,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     /// <summary>Represents the batches that are sent together.</summary>
     internal sealed class Dispatch
     {
-        private int _unanswered;
+        private int _pendingBatches;
         private ScriptBatch? _last;
 
         /// <summary>Gets the first batch. The batches are linked in the order in which they must be sent.</summary>
@@ -209,7 +209,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             First ??= batch;
             _last?.Next = batch;
             _last = batch;
-            _unanswered++;
+            _pendingBatches++;
             Calls += batch.Count;
         }
 
@@ -217,7 +217,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         public bool Remove(ScriptBatch batch)
         {
             batch.Dispatch = null;
-            return --_unanswered == 0;
+            return --_pendingBatches == 0;
         }
     }
 }

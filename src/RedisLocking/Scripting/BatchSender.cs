@@ -7,7 +7,7 @@ namespace RedisLocking.Scripting;
 /// <summary>Sends the batches for one script to Redis.</summary>
 internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 {
-    private static readonly RedisResult Deleted = RedisResult.Create((RedisValue)new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 });
+    private static readonly RedisResult DeletedReply = RedisResult.Create((RedisValue)new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 });
 
     /// <summary>Sends a batch and returns the reply.</summary>
     /// <exception cref="StoreFailure">The batch wasn't run before its deadline.</exception>
@@ -24,10 +24,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
         {
             batch.IsSent = true;
-            if (await delete.TryAsync(multiplexer, only.Keys.LockBytes, only.Id).ConfigureAwait(false))
+            if (await delete.TryDeleteAsync(multiplexer, only.Keys.LockBytes, only.Id).ConfigureAwait(false))
             {
-                runner.OnAnswered();
-                return Deleted;
+                runner.OnReplyReceived();
+                return DeletedReply;
             }
 
             now = runner.Clock.Now;
@@ -39,36 +39,36 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 
         // If this thread was paused since the deadline check, the calls might have failed and now contain the IDs of their next attempts.
         if (batch.IsAbandoned)
-            throw runner.NotInTime(mayHaveRun: false);
+            throw runner.CreateTimeoutFailure(mayHaveRun: false);
         batch.IsSent = true;
-        if (script.Script.ChecksMembership && (cluster || runner.Identity.IsReadOutside))
-            return await ThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
+        if (script.Script.ChecksMembership && (cluster || runner.Identity.IsReadByClient))
+            return await SendThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
 
         var database = multiplexer.GetDatabase();
         try
         {
-            var answer = script.InBackground
-                ? await WithoutThreadPool(database, batch)
+            var reply = script.InBackground
+                ? await SendWithoutThreadPool(database, batch)
                 : await BlockedThread.Relay(Evaluate(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
-            runner.OnAnswered();
-            return answer;
+            runner.OnReplyReceived();
+            return reply;
         }
         catch (Exception error) when (script.InBackground && ServerErrors.IsUnknownScript(error))
         {
             // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
             runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
-            var eval = ScriptRunner.Eval(script.Script, batch.Keys, batch.Arguments);
+            var eval = ScriptRunner.GetEvalArguments(script.Script, batch.Keys, batch.Arguments);
             return await new ReaderAwaitable(database.ExecuteAsync("EVAL", eval, ScriptRunner.OnPrimary));
         }
         catch (Exception error) when (CanRetry(error))
         {
             // The runner loads the script, waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
-            return await ThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
+            return await SendThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
         }
         catch (Exception error) when (!cluster && ServerErrors.IsCrossSlot(error))
         {
             runner.Connection.Cluster.Learn(isCluster: true);
-            throw StoreFailure.OfChangedSlots();
+            throw StoreFailure.SlotsChanged();
         }
     }
 
@@ -77,11 +77,11 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         ServerErrors.IsUnknownScript(error) || ServerErrors.IsPassing(error) || ServerErrors.AsksForIdentity(error) || script.Script.NeedsFlag(error.Message);
 
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
-    private Task<RedisResult> ThroughRunnerAsync(ScriptBatch batch, bool cluster)
+    private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool cluster)
     {
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
-        return runner.RunAsync(script.Script, isCluster => isCluster == cluster ? keys : throw StoreFailure.OfChangedSlots(), arguments, batch.Deadline);
+        return runner.RunAsync(script.Script, isCluster => isCluster == cluster ? keys : throw StoreFailure.SlotsChanged(), arguments, batch.Deadline);
     }
 
     private Task<RedisResult> Evaluate(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
@@ -91,7 +91,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     /// Sends a background call and awaits its reply, even if all thread pool threads are blocked. In that case, only the spare
     /// client can receive a reply.
     /// </summary>
-    private ReaderAwaitable WithoutThreadPool(IDatabase database, ScriptBatch batch)
+    private ReaderAwaitable SendWithoutThreadPool(IDatabase database, ScriptBatch batch)
     {
         if (runner.Connection.Spare is not { } spare)
             return new ReaderAwaitable(Evaluate(database, batch.Keys, batch.Arguments));
@@ -100,9 +100,9 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
         var call = Evaluate(database, keys, arguments);
-        return new ReaderAwaitable(RepeatedCall.AnswerAsync(
+        return new ReaderAwaitable(HedgedCall.RunAsync(
             call,
-            () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary),
+            () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary),
             runner.Clock,
             batch.Deadline));
     }

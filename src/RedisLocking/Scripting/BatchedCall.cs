@@ -22,7 +22,7 @@ internal abstract class BatchedCall
     public virtual BatchedTerms Terms => default;
 
     /// <summary>Gets whether the call still needs to be sent. If not, it's dropped without a callback.</summary>
-    public virtual bool IsWanted => true;
+    public virtual bool IsNeeded => true;
 
     /// <summary>Gets whether the lock's value is probably just the ID, without the mark that a waiter or a pin appends.</summary>
     public virtual bool IsProbablyUnmarked => false;

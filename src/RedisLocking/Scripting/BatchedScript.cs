@@ -12,7 +12,7 @@ namespace RedisLocking.Scripting;
 /// </param>
 /// <param name="TakesToken">Whether KEYS starts with the fencing token counter.</param>
 /// <param name="TakesQueue">Whether the queues follow the locks.</param>
-/// <param name="Common">Fills in the common arguments.</param>
+/// <param name="FillCommon">Fills in the common arguments.</param>
 /// <param name="CommonCount">The number of common arguments.</param>
 /// <param name="InBackground">Whether the calls run in the background, with no caller waiting for the reply.</param>
 /// <param name="TakesLeader">Whether the keys of the leader values follow the locks and the queues.</param>
@@ -21,7 +21,7 @@ internal sealed record BatchedScript(
     bool TakesToken,
     bool TakesQueue,
     int CommonCount,
-    Action<BatchedTerms, RedisValue[]> Common,
+    Action<BatchedTerms, RedisValue[]> FillCommon,
     bool InBackground = false,
     bool TakesLeader = false)
 {
@@ -29,25 +29,25 @@ internal sealed record BatchedScript(
     /// The maximum batch size if callers wait for the reply. Larger batches gain little, because the script's work then outweighs the cost of the
     /// call, and Redis serves no other client in the meantime.
     /// </summary>
-    public const int MostLocksAwaited = 64;
+    public const int MaxForegroundLocks = 64;
 
     /// <summary>The maximum batch size for background calls, where only the total cost matters. Such a batch keeps Redis busy for about 0.2 ms.</summary>
-    private const int MostLocksInBackground = 256;
+    private const int MaxBackgroundLocks = 256;
 
     /// <summary>The reply for a lock that failed. The script returns the actual error only if it's called for that lock alone.</summary>
     public const long Error = -9007199254740992;
 
     /// <summary>Gets the maximum number of locks in one script call.</summary>
-    public int MostLocks => InBackground ? MostLocksInBackground : MostLocksAwaited;
+    public int MaxLocksPerCall => InBackground ? MaxBackgroundLocks : MaxForegroundLocks;
 
     /// <summary>
     /// Gets the maximum number of queued calls in one dispatch. In the background, two dispatches must be able to carry all renewals that become due
     /// during a round trip. The limit is enough for 100,000 leases with a TTL of 30 s and a round trip of 200 ms.
     /// </summary>
-    public int CallsInDispatch => InBackground ? 4 * MostLocks : MostLocks;
+    public int MaxCallsPerDispatch => InBackground ? 4 * MaxLocksPerCall : MaxLocksPerCall;
 
     /// <summary>Gets whether calls with different TTLs can share a batch. The individual TTLs then follow the lease IDs.</summary>
-    public bool TakesTtlOfEach { get; private init; }
+    public bool SupportsMixedTtls { get; private init; }
 
     /// <summary>Gets the key of the session that all calls belong to, which is the last element of KEYS, or null if there's no session.</summary>
     public RedisKey? Session { get; init; }
@@ -58,7 +58,7 @@ internal sealed record BatchedScript(
         {
             InBackground = true,
             TakesLeader = takesLeader,
-            TakesTtlOfEach = true,
+            SupportsMixedTtls = true,
         };
 
     public int KeyCount(int locks)

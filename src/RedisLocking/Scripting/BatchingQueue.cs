@@ -56,7 +56,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         {
             _runner.Connection.OnUnanswered();
             foreach (var batch in abandoned)
-                batch.Fail(_runner.NotInTime(mayHaveRun: true));
+                batch.Fail(_runner.CreateTimeoutFailure(mayHaveRun: true));
         }
 
         FailLate(late);
@@ -67,10 +67,10 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     /// Called when the reply to a batch has arrived. This is a callback because an async method's state machine would account for most of the
     /// allocations of a call for a single lock.
     /// </summary>
-    public void OnAnswered(ScriptBatch batch)
+    public void OnCompleted(ScriptBatch batch)
     {
         using var critical = TimeCritical.EnterIf(_script.InBackground);
-        Follow(Complete(batch));
+        CompleteOrAwait(Complete(batch));
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -97,7 +97,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     private static void Run(ScriptBatch? first)
     {
         StartAll(first);
-        Follow(first);
+        CompleteOrAwait(first);
     }
 
     /// <summary>Sends all batches of a dispatch without waiting in between.</summary>
@@ -111,16 +111,16 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     /// Completes the batches whose replies have already arrived, and registers a callback for the others. Completing a batch can send more batches,
     /// which might complete synchronously too, so this method loops instead of recursing.
     /// </summary>
-    private static void Follow(ScriptBatch? first)
+    private static void CompleteOrAwait(ScriptBatch? first)
     {
         for (var batch = first; batch is not null;)
         {
             // Read the link first, because another thread can reuse the batch as soon as it completes.
             var next = batch.Next;
-            if (batch.Answer.IsCompleted)
-                next = ScriptBatch.Join(next, batch.Queue.Complete(batch));
+            if (batch.ReplyAwaiter.IsCompleted)
+                next = ScriptBatch.Concat(next, batch.Queue.Complete(batch));
             else
-                batch.Answer.UnsafeOnCompleted(batch.OnAnswered);
+                batch.ReplyAwaiter.UnsafeOnCompleted(batch.OnCompleted);
             batch = next;
         }
     }
@@ -130,7 +130,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     {
         if (batch.OnlyCall?.Keys.IsMeasured != false)
             _metrics.Shared(_script.Script.Operation, batch.Count);
-        batch.Answer = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
+        batch.ReplyAwaiter = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
     }
 
     /// <summary>Delivers the replies to the calls. Returns the batches that were sent because this one completed.</summary>
@@ -140,7 +140,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         StoreFailure? failure = null;
         try
         {
-            replies = (byte[]?)batch.Answer.GetResult();
+            replies = (byte[]?)batch.ReplyAwaiter.GetResult();
         }
         catch (Exception error)
         {
@@ -150,22 +150,22 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         }
 
         List<BatchedCall>? late = null;
-        if (!_scheduler.TryEnd(batch, out var next, ref late))
+        if (!_scheduler.TryComplete(batch, out var next, ref late))
             return null;
 
         // Send the next batches before delivering the replies, so that Redis can work in the meantime.
         FailLate(late);
         StartAll(next);
-        Finish(batch, replies, failure);
+        DeliverReplies(batch, replies, failure);
         return next;
     }
 
-    private void Finish(ScriptBatch batch, byte[]? replies, StoreFailure? failure)
+    private void DeliverReplies(ScriptBatch batch, byte[]? replies, StoreFailure? failure)
     {
-        if (failure is null && !batch.IsAnswer(replies))
+        if (failure is null && !batch.IsValidReply(replies))
             failure = new StoreFailure($"Redis returned an unexpected reply to {_script.Script.Name}", mayHaveRun: true, innerException: null);
         if (failure is null)
-            batch.Reply(replies, _sendAlone);
+            batch.DeliverReplies(replies, _sendAlone);
         else
             batch.Fail(failure);
 
@@ -178,6 +178,6 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         if (late is null)
             return;
         foreach (var call in late)
-            call.OnFailure(_runner.NotInTime(mayHaveRun: false));
+            call.OnFailure(_runner.CreateTimeoutFailure(mayHaveRun: false));
     }
 }

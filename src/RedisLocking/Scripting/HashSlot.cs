@@ -10,10 +10,10 @@ internal static class HashSlot
 {
     public const int Count = 16384;
 
-    private static readonly ushort[] Crc = MakeCrcTable();
+    private static readonly ushort[] Crc = CreateCrcTable();
     private static readonly Lazy<string[]> Tags = new(FindTags);
 
-    public static int Of(ReadOnlySpan<byte> hashTag)
+    public static int FromTag(ReadOnlySpan<byte> hashTag)
     {
         ushort crc = 0;
         foreach (var value in hashTag)
@@ -22,10 +22,10 @@ internal static class HashSlot
     }
 
     /// <summary>Returns the slot of a key, based on its hash tag if it has one.</summary>
-    public static int OfKey(string key) => Of(Encoding.UTF8.GetBytes(TagIn(key)));
+    public static int FromKey(string key) => FromTag(Encoding.UTF8.GetBytes(ExtractTag(key)));
 
     /// <summary>Returns the part of a key that is hashed.</summary>
-    public static string TagIn(string key)
+    public static string ExtractTag(string key)
     {
         var open = key.IndexOf('{', StringComparison.Ordinal);
         var close = open < 0 ? -1 : key.IndexOf('}', open);
@@ -36,7 +36,7 @@ internal static class HashSlot
     /// Returns the hash tag for a slot, which is the smallest non-negative integer whose digits hash to that slot. This rule is part of the key
     /// layout, because every process must use the same tag.
     /// </summary>
-    public static string TagOf(int slot) => Tags.Value[slot];
+    public static string GetTag(int slot) => Tags.Value[slot];
 
     private static string[] FindTags()
     {
@@ -45,7 +45,7 @@ internal static class HashSlot
         for (int number = 0, missing = Count; missing > 0; number++)
         {
             number.TryFormat(digits, out var length, default, CultureInfo.InvariantCulture);
-            ref var tag = ref tags[Of(digits[..length])];
+            ref var tag = ref tags[FromTag(digits[..length])];
             if (tag is not null)
                 continue;
             tag = number.ToString(CultureInfo.InvariantCulture);
@@ -55,7 +55,7 @@ internal static class HashSlot
         return tags;
     }
 
-    private static ushort[] MakeCrcTable()
+    private static ushort[] CreateCrcTable()
     {
         const int polynomial = 0x1021;
         var table = new ushort[256];

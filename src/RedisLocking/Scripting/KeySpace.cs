@@ -9,8 +9,8 @@ namespace RedisLocking.Scripting;
 /// </summary>
 internal sealed class KeySpace(string prefix)
 {
-    private readonly RedisKey _token = prefix + ":token";
-    private readonly byte[] _beforeName = Encoding.UTF8.GetBytes(prefix + ":{");
+    private readonly RedisKey _counter = prefix + ":token";
+    private readonly byte[] _lockKeyPrefix = Encoding.UTF8.GetBytes(prefix + ":{");
 
     /// <summary>Gets two keys whose hash slots are far apart. They're used, without being accessed, to probe whether the server has hash slots.</summary>
     public RedisKey[] InTwoSlots => [prefix + ":token:{3}", prefix + ":token:{0}"];
@@ -18,7 +18,7 @@ internal sealed class KeySpace(string prefix)
     /// <summary>
     /// Gets two keys that have different hash tags but the same slot. They're used to probe whether the server hashes keys like Redis Cluster.
     /// </summary>
-    public RedisKey[] InOneSlot => [prefix + ":token:{a}", TokenOfSlot(SlotOf("a"), cluster: true)];
+    public RedisKey[] InOneSlot => [prefix + ":token:{a}", GetSlotCounter(GetSlot("a"), cluster: true)];
 
     /// <summary>Gets a key that never exists, which is used to probe whether a command is allowed.</summary>
     public RedisKey Missing => prefix + ":{a}:none";
@@ -41,46 +41,46 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Gets the prefix of the election channels, which is followed by the key of the lock.</summary>
     public string LeaderChannels { get; } = prefix + ":wake:leader:";
 
-    public LockKeys Of(LockName name) => new(this, name);
+    public LockKeys ForLock(LockName name) => new(this, name);
 
     /// <summary>
     /// Returns the keys of a session, which <c>Scripting/session.lua</c> derives from the values of locks. The key has no hash tag,
     /// so it can't collide with a lock.
     /// </summary>
-    public LockKeys OfSession(string id) => new(this, new LockName("session:" + id)) { Lock = $"{prefix}:session:{id}" };
+    public LockKeys ForSession(string id) => new(this, new LockName("session:" + id)) { Lock = $"{prefix}:session:{id}" };
 
     /// <summary>
     /// Returns the keys of a session on a server with hash slots. Like a lock, the key is in the slot of its name, but it doesn't
     /// appear in lock listings.
     /// </summary>
-    public LockKeys OfSessionInSlot(LockName name) => new(this, name) { Lock = $"{prefix}:session:{{{name.Value}}}" };
+    public LockKeys ForSessionInSlot(LockName name) => new(this, name) { Lock = $"{prefix}:session:{{{name.Value}}}" };
 
     /// <summary>Returns the keys of the lock that has the specified main key.</summary>
-    public LockKeys OfKey(string lockKey) => new(this, Unescape(lockKey[(prefix.Length + 2)..^1]));
+    public LockKeys FromKey(string lockKey) => new(this, Unescape(lockKey[(prefix.Length + 2)..^1]));
 
     /// <summary>
     /// Returns a pattern that matches the keys of all locks whose names start with <paramref name="namePrefix"/>, which can contain any characters.
     /// </summary>
-    public string PatternOf(string namePrefix) => $"{EscapeGlob(prefix)}:{{{EscapeGlob(Escape(namePrefix))}*}}";
+    public string GetLockPattern(string namePrefix) => $"{EscapeGlob(prefix)}:{{{EscapeGlob(Escape(namePrefix))}*}}";
 
     /// <summary>
     /// Returns a pattern that matches the queues of all locks whose names start with <paramref name="namePrefix"/>. A queue exists
     /// only while a process is waiting.
     /// </summary>
-    public string PatternOfQueues(string namePrefix) => PatternOf(namePrefix) + LockKeys.QueueSuffix;
+    public string GetQueuePattern(string namePrefix) => GetLockPattern(namePrefix) + LockKeys.QueueSuffix;
 
     /// <summary>Returns the keys of the lock that a queue belongs to, or null if <paramref name="key"/> isn't a queue key.</summary>
-    public LockKeys? TryOfQueue(string key) =>
-        key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal) ? TryOfKey(key[..^LockKeys.QueueSuffix.Length]) : null;
+    public LockKeys? TryParseQueueKey(string key) =>
+        key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal) ? TryParseLockKey(key[..^LockKeys.QueueSuffix.Length]) : null;
 
     /// <summary>Returns the keys of a lock, or null if <paramref name="key"/> isn't a lock key.</summary>
-    public LockKeys? TryOfKey(string key)
+    public LockKeys? TryParseLockKey(string key)
     {
         if (key.Length <= prefix.Length + 3 || !key.EndsWith('}') || key.IndexOf('}', StringComparison.Ordinal) != key.Length - 1)
             return null;
         try
         {
-            var keys = Of(Unescape(key[(prefix.Length + 2)..^1]));
+            var keys = ForLock(Unescape(key[(prefix.Length + 2)..^1]));
             return keys.Lock == key ? keys : null;
         }
         catch (ArgumentException)
@@ -93,9 +93,9 @@ internal sealed class KeySpace(string prefix)
     public byte[] LockKey(LockName name)
     {
         var escaped = Escape(name.Value);
-        var key = new byte[_beforeName.Length + Encoding.UTF8.GetByteCount(escaped) + 1];
-        _beforeName.CopyTo(key, 0);
-        Encoding.UTF8.GetBytes(escaped, key.AsSpan(_beforeName.Length));
+        var key = new byte[_lockKeyPrefix.Length + Encoding.UTF8.GetByteCount(escaped) + 1];
+        _lockKeyPrefix.CopyTo(key, 0);
+        Encoding.UTF8.GetBytes(escaped, key.AsSpan(_lockKeyPrefix.Length));
         key[^1] = (byte)'}';
         return key;
     }
@@ -104,22 +104,22 @@ internal sealed class KeySpace(string prefix)
     /// Returns the key of the fencing token counter for a lock. A single server has one counter. A Cluster has one per hash slot,
     /// so that it's on the same node as its locks.
     /// </summary>
-    public RedisKey Token(LockName name, bool cluster) => cluster ? TokenOfSlot(SlotOf(name), cluster) : _token;
+    public RedisKey GetCounter(LockName name, bool cluster) => cluster ? GetSlotCounter(GetSlot(name), cluster) : _counter;
 
     /// <summary>Returns the key of the fencing token counter for a hash slot.</summary>
-    public RedisKey TokenOfSlot(int slot, bool cluster) => cluster ? $"{prefix}:token:{{{HashSlot.TagOf(slot)}}}" : _token;
+    public RedisKey GetSlotCounter(int slot, bool cluster) => cluster ? $"{prefix}:token:{{{HashSlot.GetTag(slot)}}}" : _counter;
 
     /// <summary>
     /// Returns the key of a per-lock fencing token counter, for a server that requires equal hash tags. <c>Scripting/token.lua</c>
     /// sets a TTL on keys with this suffix.
     /// </summary>
-    public RedisKey TokenOfLock(LockName name) => $"{prefix}:token:{{{Escape(name.Value)}}}:expiring";
+    public RedisKey GetLockCounter(LockName name) => $"{prefix}:token:{{{Escape(name.Value)}}}:expiring";
 
     /// <summary>Returns the key that is written before waiting for replicas. In a Cluster, it includes the specified hash tag.</summary>
     public RedisKey Acks(string? tag) => tag is null ? prefix + ":acks" : $"{prefix}:acks:{{{tag}}}";
 
     /// <summary>Returns the hash slot of all keys of a lock.</summary>
-    public static int SlotOf(LockName name) => HashSlot.Of(Encoding.UTF8.GetBytes(Escape(name.Value)));
+    public static int GetSlot(LockName name) => HashSlot.FromTag(Encoding.UTF8.GetBytes(Escape(name.Value)));
 
     public static string EscapeGlob(string text)
     {

@@ -10,8 +10,8 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     /// <summary>The suffix of a queue key.</summary>
     public const string QueueSuffix = ":queue";
 
-    private static readonly RedisKey QueueEnd = Encoding.UTF8.GetBytes(QueueSuffix);
-    private static readonly RedisKey AnswerEnd = ":answer"u8.ToArray();
+    private static readonly RedisKey QueueKeySuffix = Encoding.UTF8.GetBytes(QueueSuffix);
+    private static readonly RedisKey ResponseKeySuffix = ":answer"u8.ToArray();
 
     private byte[]? _lock;
 
@@ -33,13 +33,13 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     public string Queue => Lock + QueueSuffix;
 
     /// <summary>Gets <see cref="Queue"/> without allocating a string. The client concatenates the two parts when it sends the key.</summary>
-    public RedisKey QueueBytes => QueueEnd.Prepend(LockBytes);
+    public RedisKey QueueBytes => QueueKeySuffix.Prepend(LockBytes);
 
     /// <summary>Gets the key of the value that an election's leader has proclaimed.</summary>
     public string Leader => Lock + ":leader";
 
     /// <summary>Gets the key of the stored response, if this is the lock of an idempotent request.</summary>
-    public RedisKey Answer => AnswerEnd.Prepend(LockBytes);
+    public RedisKey Response => ResponseKeySuffix.Prepend(LockBytes);
 
     /// <summary>Gets the channel that notifies the observers of an election to read the leader again.</summary>
     public string LeaderChannel => keySpace.LeaderChannels + Lock;

@@ -18,41 +18,41 @@ internal sealed class NativeDelete(KeySpace keys)
     /// The number of calls that skip the command after it has deleted nothing. That usually means that a waiter had marked the lock and received it
     /// one round trip late. Under contention, this limits such delays to fewer than one release in twenty.
     /// </summary>
-    public const int PauseAfterMiss = 20;
+    public const int SkipCountAfterMiss = 20;
 
-    private static readonly Command[] Known = [new("DELEX", Condition: "IFEQ"), new("DELIFEQ", Condition: null)];
+    private static readonly Command[] KnownCommands = [new("DELEX", Condition: "IFEQ"), new("DELIFEQ", Condition: null)];
 
-    private static readonly RedisScript Denied = RedisScript.Load("Scripting/denied.lua");
+    private static readonly RedisScript DeniedScript = RedisScript.Load("Scripting/denied.lua");
 
     private volatile Command? _command;
-    private volatile bool _hasQuestion = true;
-    private bool _isAsking;
-    private int _pause;
+    private volatile bool _needsProbe = true;
+    private bool _isProbing;
+    private int _callsToSkip;
 
     // The commands that are known to receive a reply, and the command that the probe sent last.
-    private readonly HashSet<string> _answered = ["EVAL"];
-    private string _asked = "";
+    private readonly HashSet<string> _commandsWithReply = ["EVAL"];
+    private string _lastCommand = "";
 
     /// <summary>Gets whether the server has the command and the Redis user is allowed to send it.</summary>
     public bool IsAvailable => _command is not null;
 
     /// <summary>Requests another probe, because the server might have changed.</summary>
-    public void AskAgain() => _hasQuestion = true;
+    public void Invalidate() => _needsProbe = true;
 
     /// <summary>Starts a probe in the background if one is due. The previous result is used until it completes.</summary>
     public void Refresh(IConnectionMultiplexer client)
     {
-        if (_hasQuestion && !Interlocked.Exchange(ref _isAsking, true))
+        if (_needsProbe && !Interlocked.Exchange(ref _isProbing, true))
             _ = RefreshAsync(client);
     }
 
     /// <summary>Deletes the key if it has the specified value. Returns false if nothing was changed, and throws if the outcome is unknown.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> TryAsync(IConnectionMultiplexer client, RedisKey key, string value)
+    public async ValueTask<bool> TryDeleteAsync(IConnectionMultiplexer client, RedisKey key, string value)
     {
         if (_command is not { } command)
             return false;
-        var isSkipped = _pause > 0 && Interlocked.Decrement(ref _pause) >= 0;
+        var isSkipped = _callsToSkip > 0 && Interlocked.Decrement(ref _callsToSkip) >= 0;
         if (isSkipped)
             return false;
 
@@ -61,7 +61,7 @@ internal sealed class NativeDelete(KeySpace keys)
             var call = client.GetDatabase().ExecuteAsync(command.Name, command.Arguments(key, value), ScriptRunner.OnPrimary);
             if ((long)await BlockedThread.Relay(call).ConfigureAwait(false) == 1)
                 return true;
-            _pause = PauseAfterMiss;
+            _callsToSkip = SkipCountAfterMiss;
         }
         catch (Exception error) when (ServerErrors.IsPassing(error))
         {
@@ -78,16 +78,16 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private async Task RefreshAsync(IConnectionMultiplexer client)
     {
-        var mayAskAgain = true;
+        var canProbeAgain = true;
         try
         {
-            _hasQuestion = false;
+            _needsProbe = false;
             _command = await FindAsync(client).ConfigureAwait(false);
         }
         catch (Exception error) when (!ServerErrors.IsPassing(error))
         {
             // Some proxies close the connection when they receive an unknown command. Each reconnection would then trigger another probe.
-            mayAskAgain = !ServerErrors.ToFailure(error).MayHaveRun || _answered.Contains(_asked);
+            canProbeAgain = !ServerErrors.ToFailure(error).MayHaveRun || _commandsWithReply.Contains(_lastCommand);
             _command = null;
         }
         catch (Exception)
@@ -95,31 +95,31 @@ internal sealed class NativeDelete(KeySpace keys)
             // There's currently no primary. The connection change that provides one also triggers another probe.
         }
 
-        Volatile.Write(ref _isAsking, !mayAskAgain);
+        Volatile.Write(ref _isProbing, !canProbeAgain);
     }
 
     private async Task<Command?> FindAsync(IConnectionMultiplexer client)
     {
         // A server that doesn't have these commands responds without an error.
-        var described = await AskAsync(client, "COMMAND", (object[])["INFO", .. Known.Select(command => command.Name)]).ConfigureAwait(false);
-        if (Known.Where((_, index) => index < described.Length && !described[index].IsNull).FirstOrDefault() is not { } found)
+        var described = await SendAsync(client, "COMMAND", (object[])["INFO", .. KnownCommands.Select(command => command.Name)]).ConfigureAwait(false);
+        if (KnownCommands.Where((_, index) => index < described.Length && !described[index].IsNull).FirstOrDefault() is not { } found)
             return null;
 
         RedisValue[] call = found.Condition is null ? [found.Name, ""] : [found.Name, found.Condition, ""];
-        if ((long)await AskAsync(client, "EVAL", ScriptRunner.Eval(Denied, [keys.Missing], call)).ConfigureAwait(false) == 1)
+        if ((long)await SendAsync(client, "EVAL", ScriptRunner.GetEvalArguments(DeniedScript, [keys.Missing], call)).ConfigureAwait(false) == 1)
             return null;
 
         // Only an actual call shows whether the client and any proxy allow the command.
-        await AskAsync(client, found.Name, found.Arguments(keys.Missing, "")).ConfigureAwait(false);
+        await SendAsync(client, found.Name, found.Arguments(keys.Missing, "")).ConfigureAwait(false);
         return found;
     }
 
-    private async Task<RedisResult> AskAsync(IConnectionMultiplexer client, string command, ICollection<object> arguments)
+    private async Task<RedisResult> SendAsync(IConnectionMultiplexer client, string command, ICollection<object> arguments)
     {
-        _asked = command;
-        var answer = await client.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary).ConfigureAwait(false);
-        _answered.Add(command);
-        return answer;
+        _lastCommand = command;
+        var reply = await client.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary).ConfigureAwait(false);
+        _commandsWithReply.Add(command);
+        return reply;
     }
 
     private sealed record Command(string Name, string? Condition)

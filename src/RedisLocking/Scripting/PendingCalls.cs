@@ -6,7 +6,7 @@ namespace RedisLocking.Scripting;
 /// <summary>Contains the queued calls to one script and its batches in flight. Guarded by the gate of the <see cref="BatchScheduler"/>.</summary>
 internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, ClusterDetection cluster, TimingWheel wheel)
 {
-    private const int MostPooled = 8;
+    private const int MaxPooledBatches = 8;
 
     // A call that is waiting for a connection fails at its deadline with a specific reason. The timer is only for calls that hang, so it fires later.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(20);
@@ -15,14 +15,14 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     private static readonly TimeSpan UnsentGrace = TimeSpan.FromSeconds(1);
 
     private readonly WaitingCalls _waiting = new();
-    private readonly List<ScriptBatch> _unanswered = [];
+    private readonly List<ScriptBatch> _inFlight = [];
     private readonly Stack<ScriptBatch> _pool = new();
     private bool _hasTimer;
 
     public int WaitingCount => _waiting.Count;
 
-    /// <inheritdoc cref="BatchedScript.CallsInDispatch"/>
-    public int CallsInDispatch => script.CallsInDispatch;
+    /// <inheritdoc cref="BatchedScript.MaxCallsPerDispatch"/>
+    public int CallsInDispatch => script.MaxCallsPerDispatch;
 
     public bool InBackground => script.InBackground;
 
@@ -45,14 +45,14 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         batch.Add(first);
         if (!goesAlone && cluster.IsKnownToBeNoCluster)
             _waiting.FillUp(batch);
-        _unanswered.Add(batch);
+        _inFlight.Add(batch);
         return batch;
     }
 
     /// <summary>Removes the queued calls that have timed out, and marks the batches in flight that have timed out as abandoned.</summary>
     public void TakeOverdue(TimeSpan now, ref List<BatchedCall>? late, ref List<ScriptBatch>? abandoned)
     {
-        foreach (var batch in _unanswered)
+        foreach (var batch in _inFlight)
         {
             if (AbandonedAt(batch) > now)
                 continue;
@@ -64,12 +64,12 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     }
 
     /// <summary>Removes a completed or abandoned batch.</summary>
-    public void Remove(ScriptBatch batch) => _unanswered.Remove(batch);
+    public void Remove(ScriptBatch batch) => _inFlight.Remove(batch);
 
     /// <summary>Returns a batch to the pool.</summary>
     public void Recycle(ScriptBatch batch)
     {
-        if (_pool.Count < MostPooled)
+        if (_pool.Count < MaxPooledBatches)
             _pool.Push(batch);
     }
 
@@ -79,7 +79,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         if (_hasTimer)
             return;
         var next = _waiting.OldestDeadline + Grace;
-        foreach (var batch in _unanswered)
+        foreach (var batch in _inFlight)
         {
             // A batch that hasn't been sent yet can still be sent until its deadline.
             var end = batch.Deadline + Grace > now ? batch.Deadline + Grace : AbandonedAt(batch);

@@ -19,19 +19,19 @@ internal readonly struct ReaderAwaitable(Task<RedisResult> call) : ICriticalNoti
 
     public void UnsafeOnCompleted(Action continuation)
     {
-        var callers = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(Reader.Context);
+        var previous = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(InlineContext.Instance);
         call.GetAwaiter().UnsafeOnCompleted(continuation);
-        SynchronizationContext.SetSynchronizationContext(callers);
+        SynchronizationContext.SetSynchronizationContext(previous);
     }
 
     /// <summary>
     /// Runs posted continuations inline. The client completes its tasks so that continuations run on other threads, but a continuation that has
     /// captured a context is posted to that context instead.
     /// </summary>
-    private sealed class Reader : SynchronizationContext
+    private sealed class InlineContext : SynchronizationContext
     {
-        public static readonly Reader Context = new();
+        public static readonly InlineContext Instance = new();
 
         public override void Post(SendOrPostCallback d, object? state) => d(state);
     }

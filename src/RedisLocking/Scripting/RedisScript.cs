@@ -10,7 +10,7 @@ namespace RedisLocking.Scripting;
 /// <summary>Represents a Lua script that is assembled from an embedded <see cref="ScriptFile"/> and its dependencies.</summary>
 internal sealed class RedisScript
 {
-    private static readonly ConcurrentDictionary<string, RedisScript> All = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, RedisScript> ByHash = new(StringComparer.Ordinal);
 
     // Each provider loads its scripts. Without this cache, assembling them would take most of the time needed to create a provider.
     private static readonly ConcurrentDictionary<(TimeSpan? HoldOff, string Files), RedisScript> Loaded = new();
@@ -34,7 +34,7 @@ internal sealed class RedisScript
         Operation = Path.GetFileNameWithoutExtension(Name);
         Text = string.Join('\n', _files.Select(file => file.Text));
         Hash = Digest(Text);
-        All[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
+        ByHash[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
     }
 
     /// <summary>Gets the name of the main file, such as <c>Mutexes/acquire.lua</c>.</summary>
@@ -69,13 +69,13 @@ internal sealed class RedisScript
     public bool IsDeleteIfEqual { get; private init; }
 
     /// <summary>Returns the script with the specified hash, as it appears in Redis errors, or null if it isn't a script of this library.</summary>
-    public static RedisScript? Find(string hash) => All.GetValueOrDefault(hash);
+    public static RedisScript? Find(string hash) => ByHash.GetValueOrDefault(hash);
 
     /// <summary>Returns the line with the specified one-based number, or an empty string if there's no such line.</summary>
-    public string Line(int number) => Text.Split('\n').ElementAtOrDefault(number - 1) ?? "";
+    public string GetLine(int number) => Text.Split('\n').ElementAtOrDefault(number - 1) ?? "";
 
     /// <summary>Returns the source location of a line, such as <c>History/states.lua:47</c>, or null if there's no such line.</summary>
-    public string? SourceOf(int line)
+    public string? GetSourceLocation(int line)
     {
         foreach (var (name, text) in _files)
         {
@@ -113,7 +113,7 @@ internal sealed class RedisScript
     /// Loads a script that grants locks. With a hold-off, a server that was started, flushed or promoted grants no locks for that duration.
     /// </summary>
     public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) =>
-        Loaded.GetOrAdd((holdOff, string.Join(' ', [.. variants, file])), static wanted => Join(wanted.HoldOff, wanted.Files.Split(' ')));
+        Loaded.GetOrAdd((holdOff, string.Join(' ', [.. variants, file])), static key => Assemble(key.HoldOff, key.Files.Split(' ')));
 
     /// <summary>Loads a frequently used script, preceded by a fast path for a single lock.</summary>
     /// <remarks>
@@ -123,7 +123,7 @@ internal sealed class RedisScript
     public static RedisScript LoadWithSingle(TimeSpan? holdOff, string file, string single) =>
         holdOff is null ? Load(file, single).Unflagged() : LoadGranting(holdOff, file);
 
-    private static RedisScript Join(TimeSpan? holdOff, string[] files)
+    private static RedisScript Assemble(TimeSpan? holdOff, string[] files)
     {
         var assembly = typeof(RedisScript).Assembly;
         if (holdOff is not { } duration)

@@ -10,8 +10,8 @@ namespace RedisLocking.Scripting;
 /// </summary>
 /// <param name="resender">Provides the connection and the timeouts.</param>
 /// <param name="script">The script.</param>
-/// <param name="fill">Returns the script's keys, given whether the server is a Cluster.</param>
-internal sealed class ResentCall(ScriptResender resender, RedisScript script, Func<bool, RedisKey[]> fill)
+/// <param name="getKeys">Returns the script's keys, given whether the server is a Cluster.</param>
+internal sealed class ResentCall(ScriptResender resender, RedisScript script, Func<bool, RedisKey[]> getKeys)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
@@ -38,7 +38,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     public bool IsInFlight => _copies.Exists(copy => !copy.IsCompleted);
 
     /// <summary>Gets whether the last attempt was rejected, so that retrying wouldn't help.</summary>
-    public bool IsRefused { get; private set; }
+    public bool IsRejected { get; private set; }
 
     private TimeSpan Now => _runner.Clock.Now;
 
@@ -55,7 +55,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             {
                 return await attempt.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (StoreFailure) when (!IsRefused && deadline - Now > ScriptRunner.TooShort)
+            catch (StoreFailure) when (!IsRejected && deadline - Now > ScriptRunner.MinAttemptTime)
             {
                 // There's time for another attempt.
             }
@@ -73,13 +73,13 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     /// <exception cref="ArgumentException">The keys can't be used on this server.</exception>
     public async Task<RedisResult> AttemptAsync(RedisValue[] arguments, TimeSpan deadline)
     {
-        var until = Shorter(Now + resender.AttemptTime, deadline);
+        var until = Min(Now + resender.AttemptTimeout, deadline);
         _hasReachedClient = false;
         try
         {
             return await _runner.RunAsync(
                 (Call: this, Arguments: arguments, Until: until),
-                static (client, attempt) => attempt.Call.AskAsync(client, attempt.Arguments, attempt.Until),
+                static (client, attempt) => attempt.Call.SendAndWaitAsync(client, attempt.Arguments, attempt.Until),
                 until,
                 script).ConfigureAwait(false);
         }
@@ -88,14 +88,14 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             if (_invalidKeys is not null)
                 ExceptionDispatchInfo.Throw(_invalidKeys);
             var left = until - Now;
-            var isUnanswered = failure.MayHaveRun && _hasReachedClient;
-            var failsAgain = MayHaveRun && isUnanswered;
-            MayHaveRun |= isUnanswered;
-            IsRefused = failure.IsLasting || (!isUnanswered && left > ScriptRunner.TooShort);
+            var isReplyLost = failure.MayHaveRun && _hasReachedClient;
+            var failsAgain = MayHaveRun && isReplyLost;
+            MayHaveRun |= isReplyLost;
+            IsRejected = failure.IsPermanent || (!isReplyLost && left > ScriptRunner.MinAttemptTime);
 
             // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
-            if (failsAgain && left > ScriptRunner.TooShort)
-                await Task.Delay(Shorter(left, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
+            if (failsAgain && left > ScriptRunner.MinAttemptTime)
+                await Task.Delay(Min(left, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
             throw;
         }
         finally
@@ -104,7 +104,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
     }
 
-    private async Task<RedisResult> AskAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until)
+    private async Task<RedisResult> SendAndWaitAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until)
     {
         // A new client might be connected to a new primary. A rejection by the previous primary doesn't apply to the copy that the new one receives.
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
@@ -112,43 +112,43 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         _hasReachedClient = true;
         var needsCopy = _copies.Count == 0 || (!IsLarge && Now >= _nextCopyAt && !_copies.Exists(copy => copy.IsCompleted));
         if (needsCopy)
-            Send(client, arguments, until, isUnknown: false);
+            Send(client, arguments, until, isScriptUnknown: false);
         while (true)
         {
-            var answered = await _runner.AnswerAsync(Task.WhenAny(_copies), until).ConfigureAwait(false);
-            _copies.Remove(answered);
+            var completed = await _runner.WaitForReplyAsync(Task.WhenAny(_copies), until).ConfigureAwait(false);
+            _copies.Remove(completed);
             try
             {
-                return await answered.ConfigureAwait(false);
+                return await completed.ConfigureAwait(false);
             }
             catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
             {
-                Send(client, arguments, until, isUnknown: true);
+                Send(client, arguments, until, isScriptUnknown: true);
             }
         }
     }
 
-    private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, bool isUnknown)
+    private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, bool isScriptUnknown)
     {
-        var keys = FillKeys();
+        var keys = GetKeys();
         var database = client.GetDatabase();
         _runner.ThrowIfLate(Now, until);
 
         // Send a copy on every second attempt, even if a timer fires slightly early.
-        _nextCopyAt = Now + (1.5 * resender.AttemptTime);
-        _copies.Add(isUnknown || resender.ClaimFirstUse(script)
-            ? database.ExecuteAsync("EVAL", ScriptRunner.Eval(script, keys, arguments), ScriptRunner.OnPrimary)
+        _nextCopyAt = Now + (1.5 * resender.AttemptTimeout);
+        _copies.Add(isScriptUnknown || resender.TryMarkFirstUse(script)
+            ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, keys, arguments), ScriptRunner.OnPrimary)
             : database.ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary));
         OnSent?.Invoke(_copies[^1]);
     }
 
     // Store the ArgumentException, because the runner would treat the caller's error as a client failure.
-    private RedisKey[] FillKeys()
+    private RedisKey[] GetKeys()
     {
         var isCluster = _runner.IsCluster();
         try
         {
-            return fill(isCluster);
+            return getKeys(isCluster);
         }
         catch (ArgumentException invalid)
         {
@@ -157,5 +157,5 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
     }
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
 }

@@ -7,45 +7,45 @@ namespace RedisLocking.Scripting;
 /// Combines concurrent requests to one server into a shared call. Each server runs one round at a time, which serves requests that were queued before
 /// it started. A reply is therefore always newer than its request.
 /// </summary>
-/// <param name="mostRequests">The maximum number of requests in a round.</param>
+/// <param name="maxRequests">The maximum number of requests in a round.</param>
 /// <param name="send">Sends a round, and returns one task per request, in the same order. Every task must complete by a deadline.</param>
-internal sealed class Rounds<TRequest, TAnswer>(int mostRequests, Func<IServer, List<TRequest>, IEnumerable<Task<TAnswer>>> send)
+internal sealed class Rounds<TRequest, TReply>(int maxRequests, Func<IServer, List<TRequest>, IEnumerable<Task<TReply>>> send)
 {
     private readonly Lock _gate = new();
 
     // A server has an entry while its rounds are running. A client that replaces a stuck client has separate rounds.
-    private readonly Dictionary<(IConnectionMultiplexer, EndPoint), Queue<Pending>> _queues = [];
+    private readonly Dictionary<(IConnectionMultiplexer, EndPoint), Queue<PendingRequest>> _queues = [];
 
-    public Task<TAnswer> JoinAsync(IServer server, TRequest request)
+    public Task<TReply> JoinAsync(IServer server, TRequest request)
     {
-        var pending = new Pending(request);
+        var pending = new PendingRequest(request);
         lock (_gate)
         {
-            if (_queues.TryGetValue(KeyOf(server), out var queue))
+            if (_queues.TryGetValue(GetKey(server), out var queue))
             {
                 queue.Enqueue(pending);
                 return pending.Task;
             }
 
-            _queues[KeyOf(server)] = [];
+            _queues[GetKey(server)] = [];
         }
 
         _ = RunAsync(server, [pending]);
         return pending.Task;
     }
 
-    private async Task RunAsync(IServer server, List<Pending> round)
+    private async Task RunAsync(IServer server, List<PendingRequest> round)
     {
         for (; round.Count > 0; round = TakeNext(server))
         {
-            var answers = Send(server, round);
-            await ((Task)Task.WhenAll(answers)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            foreach (var (pending, answer) in round.Zip(answers))
-                pending.SetFromTask(answer);
+            var replies = Send(server, round);
+            await ((Task)Task.WhenAll(replies)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var (pending, reply) in round.Zip(replies))
+                pending.SetFromTask(reply);
         }
     }
 
-    private Task<TAnswer>[] Send(IServer server, List<Pending> round)
+    private Task<TReply>[] Send(IServer server, List<PendingRequest> round)
     {
         try
         {
@@ -54,28 +54,28 @@ internal sealed class Rounds<TRequest, TAnswer>(int mostRequests, Func<IServer, 
         catch (Exception error)
         {
             // The client can throw synchronously, for example if it's closed.
-            return [.. Enumerable.Repeat(Task.FromException<TAnswer>(error), round.Count)];
+            return [.. Enumerable.Repeat(Task.FromException<TReply>(error), round.Count)];
         }
     }
 
-    private List<Pending> TakeNext(IServer server)
+    private List<PendingRequest> TakeNext(IServer server)
     {
-        List<Pending> round = [];
+        List<PendingRequest> round = [];
         lock (_gate)
         {
-            var queue = _queues[KeyOf(server)];
-            while (round.Count < mostRequests && queue.TryDequeue(out var pending))
+            var queue = _queues[GetKey(server)];
+            while (round.Count < maxRequests && queue.TryDequeue(out var pending))
                 round.Add(pending);
             if (round.Count == 0)
-                _queues.Remove(KeyOf(server));
+                _queues.Remove(GetKey(server));
         }
 
         return round;
     }
 
-    private static (IConnectionMultiplexer, EndPoint) KeyOf(IServer server) => (server.Multiplexer, server.EndPoint);
+    private static (IConnectionMultiplexer, EndPoint) GetKey(IServer server) => (server.Multiplexer, server.EndPoint);
 
-    private sealed class Pending(TRequest request) : TaskCompletionSource<TAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class PendingRequest(TRequest request) : TaskCompletionSource<TReply>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public TRequest Request => request;
     }

@@ -7,21 +7,21 @@ namespace RedisLocking.Scripting;
 /// <summary>Represents the calls that are sent in one script call, and the arrays for their keys and arguments. Batches are pooled.</summary>
 internal sealed class ScriptBatch
 {
-    private readonly BatchedScript _shared;
+    private readonly BatchedScript _script;
     private readonly BatchedCall[] _calls;
     private readonly RedisKey[]?[] _keys;
     private readonly RedisValue[]?[] _arguments;
     private bool _hasMixedTerms;
 
-    public ScriptBatch(BatchingQueue queue, PendingCalls pending, BatchedScript shared)
+    public ScriptBatch(BatchingQueue queue, PendingCalls pending, BatchedScript script)
     {
         Queue = queue;
         Pending = pending;
-        OnAnswered = () => queue.OnAnswered(this);
-        _shared = shared;
-        _calls = new BatchedCall[shared.MostLocks];
-        _keys = new RedisKey[]?[shared.MostLocks + 1];
-        _arguments = new RedisValue[]?[shared.MostLocks + 1];
+        OnCompleted = () => queue.OnCompleted(this);
+        _script = script;
+        _calls = new BatchedCall[script.MaxLocksPerCall];
+        _keys = new RedisKey[]?[script.MaxLocksPerCall + 1];
+        _arguments = new RedisValue[]?[script.MaxLocksPerCall + 1];
     }
 
     /// <summary>Gets the queue that sends the batch.</summary>
@@ -39,10 +39,10 @@ internal sealed class ScriptBatch
     public TimeSpan Deadline { get; private set; }
 
     /// <summary>Gets or sets the awaiter for the reply. Its result can be read only once.</summary>
-    public ConfiguredValueTaskAwaitable<RedisResult>.ConfiguredValueTaskAwaiter Answer { get; set; }
+    public ConfiguredValueTaskAwaitable<RedisResult>.ConfiguredValueTaskAwaiter ReplyAwaiter { get; set; }
 
     /// <summary>Gets the callback for the reply. The delegate is created once, because batches are pooled.</summary>
-    public Action OnAnswered { get; }
+    public Action OnCompleted { get; }
 
     /// <summary>Gets or sets the dispatch that the batch was sent in. Null after the batch has completed.</summary>
     public BatchScheduler.Dispatch? Dispatch { get; set; }
@@ -56,13 +56,13 @@ internal sealed class ScriptBatch
     /// <summary>Gets or sets whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
     public bool IsSent { get; set; }
 
-    public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_shared.KeyCount(Count)];
+    public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_script.KeyCount(Count)];
 
     /// <summary>Gets the arguments, which are valid after <see cref="Fill"/>.</summary>
     public RedisValue[] Arguments { get; private set; } = [];
 
     /// <summary>Concatenates two linked lists of batches.</summary>
-    public static ScriptBatch? Join(ScriptBatch? list, ScriptBatch? after)
+    public static ScriptBatch? Concat(ScriptBatch? list, ScriptBatch? after)
     {
         if (list is null)
             return after;
@@ -74,39 +74,39 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>Returns whether the call can be added to this batch.</summary>
-    public bool Takes(BatchedCall call) =>
-        Count == 0 || (Count < _shared.MostLocks && (_shared.TakesTtlOfEach || call.Terms == _calls[0].Terms));
+    public bool CanAdd(BatchedCall call) =>
+        Count == 0 || (Count < _script.MaxLocksPerCall && (_script.SupportsMixedTtls || call.Terms == _calls[0].Terms));
 
     public void Add(BatchedCall call)
     {
         if (Count == 0)
             Deadline = call.Deadline;
         _calls[Count++] = call;
-        _hasMixedTerms |= _shared.TakesTtlOfEach && call.Terms != _calls[0].Terms;
+        _hasMixedTerms |= _script.SupportsMixedTtls && call.Terms != _calls[0].Terms;
     }
 
     public void Fill(ScriptRunner runner, bool cluster, TimeSpan now)
     {
         var keys = Keys;
-        var firstTtl = _shared.ArgumentCount(Count);
+        var firstTtl = _script.ArgumentCount(Count);
         var arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : _arguments[Count] ??= new RedisValue[firstTtl];
         Arguments = arguments;
-        var firstLock = _shared.TakesToken ? 1 : 0;
-        if (_shared.TakesToken)
-            keys[0] = runner.CounterOf(_calls[0].Keys.Name, cluster);
-        var firstLeader = firstLock + (_shared.TakesQueue ? 2 * Count : Count);
-        if (_shared.Session is { } session)
+        var firstLock = _script.TakesToken ? 1 : 0;
+        if (_script.TakesToken)
+            keys[0] = runner.GetCounterKey(_calls[0].Keys.Name, cluster);
+        var firstLeader = firstLock + (_script.TakesQueue ? 2 * Count : Count);
+        if (_script.Session is { } session)
             keys[^1] = session;
-        _shared.Common(_calls[0].Terms, arguments);
+        _script.FillCommon(_calls[0].Terms, arguments);
         for (var index = 0; index < Count; index++)
         {
             var call = _calls[index];
             keys[firstLock + index] = call.Keys.LockBytes;
-            if (_shared.TakesQueue)
+            if (_script.TakesQueue)
                 keys[firstLock + Count + index] = call.Keys.QueueBytes;
-            if (_shared.TakesLeader)
+            if (_script.TakesLeader)
                 keys[firstLeader + index] = call.Keys.Leader;
-            arguments[_shared.CommonCount + index] = call.Argument;
+            arguments[_script.CommonCount + index] = call.Argument;
             if (_hasMixedTerms)
                 arguments[firstTtl + index] = call.Terms.Milliseconds;
             call.OnSending(now);
@@ -114,7 +114,7 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>Returns whether the reply has a valid length for this batch.</summary>
-    public bool IsAnswer(byte[]? replies)
+    public bool IsValidReply(byte[]? replies)
     {
         var (numbers, rest) = Math.DivRem(replies?.Length ?? 0, sizeof(long));
         return (numbers == 1 || numbers == Count) && rest is 0 or sizeof(ushort);
@@ -124,9 +124,9 @@ internal sealed class ScriptBatch
     /// Delivers the replies to the calls. The reply doesn't include the error of a failed call, so <paramref name="sendAlone"/>
     /// resends that call separately.
     /// </summary>
-    public void Reply(ReadOnlySpan<byte> replies, Action<BatchedCall> sendAlone)
+    public void DeliverReplies(ReadOnlySpan<byte> replies, Action<BatchedCall> sendAlone)
     {
-        var forAll = replies.Length < 2 * sizeof(long);
+        var isSharedReply = replies.Length < 2 * sizeof(long);
         var hasFewerTokens = replies.Length % sizeof(long) != 0;
         var tokens = hasFewerTokens ? BinaryPrimitives.ReadUInt16BigEndian(replies[^sizeof(ushort)..]) : _calls[0].Terms.Tokens;
         for (var index = 0; index < Count; index++)
@@ -136,7 +136,7 @@ internal sealed class ScriptBatch
 
             // A single number applies to all calls. If it's a fencing token, it belongs to the first call, and the tokens of the
             // other calls follow it.
-            var reply = forAll
+            var reply = isSharedReply
                 ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokens)
                 : BinaryPrimitives.ReadInt64BigEndian(replies[(index * sizeof(long))..]);
             if (reply == BatchedScript.Error)
@@ -154,7 +154,7 @@ internal sealed class ScriptBatch
 
     public void Clear()
     {
-        Answer = default;
+        ReplyAwaiter = default;
         Next = null;
         IsSent = false;
         _hasMixedTerms = false;

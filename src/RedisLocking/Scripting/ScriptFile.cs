@@ -30,20 +30,20 @@ internal sealed partial record ScriptFile(string Name, string Text)
                 throw Invalid(path, "needs itself");
 
             var added = new ScriptFile(name, read(name) ?? throw Invalid(path, "is not embedded"));
-            var overridden = added.Listed("Overrides");
-            foreach (var needed in overridden.Concat(added.Listed("Needs")))
+            var overridden = added.GetListedFiles("Overrides");
+            foreach (var needed in overridden.Concat(added.GetListedFiles("Needs")))
                 Add(needed, path);
 
             // A Lua function keeps calling the local that was visible where it was defined.
-            if (files.Find(file => overridden.Any(other => file.Listed("Needs").Contains(other, StringComparer.Ordinal))) is { } earlier)
+            if (files.Find(file => overridden.Any(other => file.GetListedFiles("Needs").Contains(other, StringComparer.Ordinal))) is { } earlier)
                 throw Invalid(path, $"comes after {earlier.Name}, which would not see its override");
             files.Add(added);
         }
     }
 
-    private string[] Listed(string keyword)
+    private string[] GetListedFiles(string keyword)
     {
-        var declarations = Declaration().Matches(Text).Where(line => line.Groups["keyword"].Value == keyword);
+        var declarations = DeclarationRegex().Matches(Text).Where(line => line.Groups["keyword"].Value == keyword);
         return [.. declarations.SelectMany(line => line.Groups["file"].Captures).Select(file => file.Value)];
     }
 
@@ -55,5 +55,5 @@ internal sealed partial record ScriptFile(string Name, string Text)
         @"^-- (?<keyword>Needs|Overrides) +(?<file>[^\s,]+)(,\s+(-- +)?(?<file>[^\s,]+))*",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         Timeout.Infinite)]
-    private static partial Regex Declaration();
+    private static partial Regex DeclarationRegex();
 }

@@ -14,13 +14,13 @@ internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDead
     public TimeSpan OperationDeadline => operationDeadline;
 
     /// <summary>Gets how long one attempt waits. It's short enough that a call that is queued behind an attempt still has most of its time left.</summary>
-    public TimeSpan AttemptTime => operationDeadline / 8;
+    public TimeSpan AttemptTimeout => operationDeadline / 8;
 
     /// <summary>
     /// Returns whether the next call must include the script's text. This is true once after each connection change, because the server might be a
     /// new one. On a slow network, there's no time for NOSCRIPT and a second round trip.
     /// </summary>
-    public bool ClaimFirstUse(RedisScript script)
+    public bool TryMarkFirstUse(RedisScript script)
     {
         if (_knownUntil.TryGetValue(script, out var change) && !change.IsCompleted)
             return false;

@@ -6,34 +6,34 @@ namespace RedisLocking.Scripting;
 /// <summary>Contains the members that wait for a connection and determine whether the server has hash slots.</summary>
 internal sealed partial class ScriptRunner
 {
-    private readonly SlotProbe _slots = new(connection.Cluster, keys);
+    private readonly SlotProbe _slotProbe = new(connection.Cluster, keys);
 
     /// <summary>Waits until the connection is open and it's known whether the server is a Cluster.</summary>
     /// <exception cref="StoreFailure">The deadline passed first.</exception>
     public ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline) =>
-        connection.Cluster.IsKnown ? ConnectAsync(deadline) : new(AskForSlotsAsync(deadline));
+        connection.Cluster.IsKnown ? ConnectAsync(deadline) : new(ProbeSlotsAsync(deadline));
 
-    private async Task<IConnectionMultiplexer> AskForSlotsAsync(TimeSpan deadline)
+    private async Task<IConnectionMultiplexer> ProbeSlotsAsync(TimeSpan deadline)
     {
         while (true)
         {
             var change = connection.NextChangeAsync();
             try
             {
-                var asked = await RunAsync(
+                var probedClient = await RunAsync(
                     deadline,
-                    (client, until) => AnswerAsync(_slots.AskAsync(client), until),
+                    (client, until) => WaitForReplyAsync(_slotProbe.ProbeAsync(client), until),
                     deadline,
                     script: null,
                     needsLayout: false).ConfigureAwait(false);
-                Delete?.Refresh(asked);
-                return asked;
+                Delete?.Refresh(probedClient);
+                return probedClient;
             }
             catch (StoreFailure failure) when (failure.MayHaveRun)
             {
                 // The probe is safe to retry, and the caller's script hasn't been sent.
                 await PauseAsync(change, deadline).ConfigureAwait(false);
-                if (Left(deadline) <= TooShort)
+                if (GetRemaining(deadline) <= MinAttemptTime)
                     throw new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException);
             }
         }
@@ -44,41 +44,41 @@ internal sealed partial class ScriptRunner
         var opening = connection.OpenAsync();
         if (!opening.IsCompletedSuccessfully)
             return new(ConnectAsync(opening, deadline));
-        _slots.Refresh(opening.Result);
+        _slotProbe.Refresh(opening.Result);
         Delete?.Refresh(opening.Result);
         return new(opening.Result);
     }
 
     private async Task<IConnectionMultiplexer> ConnectAsync(Task<IConnectionMultiplexer> opening, TimeSpan deadline)
     {
-        var began = clock.Now;
+        var startedAt = clock.Now;
         while (true)
         {
             var change = connection.NextChangeAsync();
-            string why;
+            string reason;
             try
             {
-                return await AnswerAsync(opening, deadline).ConfigureAwait(false);
+                return await WaitForReplyAsync(opening, deadline).ConfigureAwait(false);
             }
             catch (TimeoutException error)
             {
-                var diagnosis = connection.Diagnosis ?? WhyNoAnswer ?? PoolProbe.Starvation ?? "there is no connection to Redis yet";
+                var diagnosis = connection.Diagnosis ?? LastTransientError ?? ThreadPoolProbe.Starvation ?? "there is no connection to Redis yet";
                 throw new StoreFailure(diagnosis, mayHaveRun: false, error);
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))
             {
-                why = Passing(error);
-                WhyNoAnswer = why;
+                reason = HandleTransientError(error);
+                LastTransientError = reason;
             }
             catch (Exception error)
             {
                 throw new StoreFailure($"there is no connection to Redis ({error.Message})", mayHaveRun: false, error)
                 {
-                    IsLasting = error is ObjectDisposedException,
+                    IsPermanent = error is ObjectDisposedException,
                 };
             }
 
-            await PauseAsync(change, deadline, deadline - began, why).ConfigureAwait(false);
+            await PauseAsync(change, deadline, deadline - startedAt, reason).ConfigureAwait(false);
             opening = connection.OpenAsync();
         }
     }

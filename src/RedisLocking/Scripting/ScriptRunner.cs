@@ -17,10 +17,10 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// </summary>
     public const CommandFlags OnPrimary = CommandFlags.DemandMaster;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The minimum time that an attempt needs. With less time left, it would probably time out, and it would be unknown whether it ran.</summary>
-    public static readonly TimeSpan TooShort = TimeSpan.FromMilliseconds(5);
+    public static readonly TimeSpan MinAttemptTime = TimeSpan.FromMilliseconds(5);
 
     public RedisConnection Connection => connection;
 
@@ -41,21 +41,21 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     public Action<TimeSpan>? OnSlotHeldOff { get; set; }
 
     /// <summary>Gets the reason why a Cluster isn't supported, or null if it's supported.</summary>
-    public string? WhyNoCluster { get; init; }
+    public string? ClusterUnsupportedReason { get; init; }
 
     /// <summary>Gets the transient error of the last attempt to connect or to run a script. It's reset to null when a reply arrives.</summary>
-    public string? WhyNoAnswer { get; private set; }
+    public string? LastTransientError { get; private set; }
 
     /// <summary>Runs a script, and retries transient errors until <paramref name="deadline"/>.</summary>
     /// <param name="script">The script.</param>
-    /// <param name="fill">Returns the script's keys, given whether the server is a Cluster.</param>
+    /// <param name="getKeys">Returns the script's keys, given whether the server is a Cluster.</param>
     /// <param name="arguments">The script's arguments.</param>
     /// <param name="deadline">The deadline, on <see cref="Clock"/>.</param>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
-    public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> fill, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
-        (Runner: this, Script: script, Fill: fill, Arguments: arguments, Deadline: deadline),
+    public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
+        (Runner: this, Script: script, GetKeys: getKeys, Arguments: arguments, Deadline: deadline),
         static (multiplexer, call) =>
-            call.Runner.SendFromThisThreadAsync(multiplexer, call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
+            call.Runner.SendFromThisThreadAsync(multiplexer, call.Script, call.GetKeys(call.Runner.IsCluster()), call.Arguments, call.Deadline),
         deadline,
         script);
 
@@ -64,15 +64,15 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// refer to the files of <paramref name="script"/>.
     /// </summary>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
-    public Task<TAnswer> RunAsync<TCall, TAnswer>(
-        TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script = null) =>
+    public Task<TReply> RunAsync<TCall, TReply>(
+        TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script = null) =>
         RunAsync(call, send, deadline, script, needsLayout: true);
 
-    private async Task<TAnswer> RunAsync<TCall, TAnswer>(
-        TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script, bool needsLayout)
+    private async Task<TReply> RunAsync<TCall, TReply>(
+        TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script, bool needsLayout)
     {
-        var began = clock.Now;
-        string? passing = null;
+        var startedAt = clock.Now;
+        string? transientError = null;
         while (true)
         {
             // Get the task before the attempt, so that a connection that is restored in the meantime is detected.
@@ -82,14 +82,14 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             {
                 var multiplexer = needsLayout ? await OpenAsync(deadline).ConfigureAwait(false) : await ConnectAsync(deadline).ConfigureAwait(false);
                 ThrowIfLate(clock.Now, deadline);
-                var answer = await send(multiplexer, call).ConfigureAwait(false);
-                OnAnswered();
-                return answer;
+                var reply = await send(multiplexer, call).ConfigureAwait(false);
+                OnReplyReceived();
+                return reply;
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))
             {
-                passing = Passing(error, script);
-                WhyNoAnswer = passing;
+                transientError = HandleTransientError(error, script);
+                LastTransientError = transientError;
             }
             catch (Exception error) when (!wasCluster && ServerErrors.IsCrossSlot(error))
             {
@@ -107,17 +107,17 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
                     await PauseAsync(change, deadline).ConfigureAwait(false);
 
                 // The last retry has very little time left, and its timeout must not hide the error that caused the retry.
-                var why = error is TimeoutException && passing is not null ? $"{failure.Message}; before that, {passing}" : failure.Message;
-                throw new StoreFailure(why, failure.MayHaveRun, error)
+                var reason = error is TimeoutException && transientError is not null ? $"{failure.Message}; before that, {transientError}" : failure.Message;
+                throw new StoreFailure(reason, failure.MayHaveRun, error)
                 {
-                    OfLock = failure.OfLock,
+                    LockProblem = failure.LockProblem,
                     IsOtherKind = failure.IsOtherKind,
                     IsSessionOver = failure.IsSessionOver,
-                    IsLasting = failure.IsLasting,
+                    IsPermanent = failure.IsPermanent,
                 };
             }
 
-            await PauseAsync(change, deadline, deadline - began, passing).ConfigureAwait(false);
+            await PauseAsync(change, deadline, deadline - startedAt, transientError).ConfigureAwait(false);
         }
     }
 
@@ -126,14 +126,14 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     public bool IsCluster()
     {
         var cluster = connection.Cluster.IsKnownToBeCluster;
-        if (cluster && WhyNoCluster is { } why)
-            throw new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true };
+        if (cluster && ClusterUnsupportedReason is { } reason)
+            throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsPermanent = true };
         return cluster;
     }
 
     /// <summary>Returns the key of the fencing token counter that a script can use together with the specified lock.</summary>
-    public RedisKey CounterOf(LockName name, bool cluster) =>
-        cluster && connection.Cluster.NeedsEqualTags ? keys.TokenOfLock(name) : keys.Token(name, cluster);
+    public RedisKey GetCounterKey(LockName name, bool cluster) =>
+        cluster && connection.Cluster.NeedsEqualTags ? keys.GetLockCounter(name) : keys.GetCounter(name, cluster);
 
     /// <summary>
     /// Throws if the deadline has passed. Call this method before sending anything, because after the deadline, the caller might
@@ -143,36 +143,36 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     public void ThrowIfLate(TimeSpan now, TimeSpan deadline)
     {
         if (now >= deadline)
-            throw NotInTime(mayHaveRun: false);
+            throw CreateTimeoutFailure(mayHaveRun: false);
     }
 
-    public StoreFailure NotInTime(bool mayHaveRun) =>
-        new(WhyNoAnswer ?? connection.Diagnosis ?? ServerErrors.NoAnswer, mayHaveRun, innerException: null);
+    public StoreFailure CreateTimeoutFailure(bool mayHaveRun) =>
+        new(LastTransientError ?? connection.Diagnosis ?? ServerErrors.NoAnswer, mayHaveRun, innerException: null);
 
     /// <summary>Called when a script has returned a reply.</summary>
-    public void OnAnswered() => WhyNoAnswer = null;
+    public void OnReplyReceived() => LastTransientError = null;
 
     private Task<RedisResult> SendFromThisThreadAsync(
         IConnectionMultiplexer first, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
         var client = connection.ForThisThread(first);
-        var answer = SendAsync(client, script, keys, arguments, deadline);
+        var reply = SendAsync(client, script, keys, arguments, deadline);
 
         // Send a leave through both clients, so that the waiter's next call can't overtake it and find the old queue entry, regardless of which
         // client sends that call. A leave is idempotent.
         if (connection.Spare is not { HasReplaced: true } spare || !script.IsLeave)
-            return answer;
+            return reply;
 
         var other = client == first ? spare.Replacing(first) : first;
-        return other is null ? answer : EitherLeaveAsync(answer, SendAsync(other, script, keys, arguments, deadline));
+        return other is null ? reply : CombineLeavesAsync(reply, SendAsync(other, script, keys, arguments, deadline));
     }
 
     // Only the call that runs first finds the ID.
-    private static async Task<RedisResult> EitherLeaveAsync(Task<RedisResult> call, Task<RedisResult> copy)
+    private static async Task<RedisResult> CombineLeavesAsync(Task<RedisResult> call, Task<RedisResult> copy)
     {
         copy.IgnoreFailure();
-        var answer = await call.ConfigureAwait(false);
-        return (long)answer == 1 ? answer : await copy.ConfigureAwait(false);
+        var reply = await call.ConfigureAwait(false);
+        return (long)reply == 1 ? reply : await copy.ConfigureAwait(false);
     }
 
     private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline) =>
@@ -202,7 +202,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         {
             const string reason =
                 "RestartHoldOff needs a server that has one shard, or the hash slots of Redis Cluster; this server uses a different hash function";
-            throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsLasting = true };
+            throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsPermanent = true };
         }
 
         try
@@ -210,9 +210,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             return await Identity.RunAsync(
                 multiplexer, keys[0], arguments, all => EvaluateAsync(multiplexer, script, keys, all, deadline), deadline).ConfigureAwait(false);
         }
-        catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.HeldOffFor(error.Message) is { } left)
+        catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.HeldOffFor(error.Message) is { } remaining)
         {
-            OnSlotHeldOff?.Invoke(left);
+            OnSlotHeldOff?.Invoke(remaining);
             throw;
         }
     }
@@ -223,34 +223,34 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         var database = multiplexer.GetDatabase();
         try
         {
-            return await AnswerAsync(database.ScriptEvaluateAsync(script.Hash, keys, arguments, OnPrimary), deadline).ConfigureAwait(false);
+            return await WaitForReplyAsync(database.ScriptEvaluateAsync(script.Hash, keys, arguments, OnPrimary), deadline).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
         {
             // EVAL also caches the script. This happens only after a restart or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
             ThrowIfLate(clock.Now, deadline);
-            return await AnswerAsync(database.ExecuteAsync("EVAL", Eval(script, keys, arguments), OnPrimary), deadline).ConfigureAwait(false);
+            return await WaitForReplyAsync(database.ExecuteAsync("EVAL", GetEvalArguments(script, keys, arguments), OnPrimary), deadline).ConfigureAwait(false);
         }
     }
 
     /// <summary>Waits for a reply until the deadline.</summary>
     /// <exception cref="TimeoutException">The deadline passed without a reply.</exception>
-    public async Task<TAnswer> AnswerAsync<TAnswer>(Task<TAnswer> answer, TimeSpan deadline)
+    public async Task<TReply> WaitForReplyAsync<TReply>(Task<TReply> reply, TimeSpan deadline)
     {
-        PoolProbe.Send();
-        answer = BlockedThread.Relay(answer);
+        ThreadPoolProbe.Start();
+        reply = BlockedThread.Relay(reply);
         try
         {
-            return await answer.WaitAsync(Left(deadline), clock.Provider).ConfigureAwait(false);
+            return await reply.WaitAsync(GetRemaining(deadline), clock.Provider).ConfigureAwait(false);
         }
         finally
         {
-            if (!answer.IsCompleted)
-                answer.IgnoreFailure();
+            if (!reply.IsCompleted)
+                reply.IgnoreFailure();
         }
     }
 
-    private string Passing(Exception error, RedisScript? script = null)
+    private string HandleTransientError(Exception error, RedisScript? script = null)
     {
         if (ServerErrors.IsElsewhere(error))
             connection.LookForPrimary();
@@ -259,25 +259,25 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     private async Task PauseAsync(Task change, TimeSpan deadline)
     {
-        var left = Left(deadline);
-        if (left > TimeSpan.Zero)
-            await Task.WhenAny(Task.Delay(left < RetryPause ? left : RetryPause, clock.Provider), change).ConfigureAwait(false);
+        var remaining = GetRemaining(deadline);
+        if (remaining > TimeSpan.Zero)
+            await Task.WhenAny(Task.Delay(remaining < RetryDelay ? remaining : RetryDelay, clock.Provider), change).ConfigureAwait(false);
     }
 
-    private async Task PauseAsync(Task change, TimeSpan deadline, TimeSpan timeout, string why)
+    private async Task PauseAsync(Task change, TimeSpan deadline, TimeSpan timeout, string reason)
     {
         await PauseAsync(change, deadline).ConfigureAwait(false);
-        if (Left(deadline) <= TooShort)
-            throw new StoreFailure($"{why}, for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
+        if (GetRemaining(deadline) <= MinAttemptTime)
+            throw new StoreFailure($"{reason}, for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
     }
 
-    private TimeSpan Left(TimeSpan deadline)
+    private TimeSpan GetRemaining(TimeSpan deadline)
     {
-        var left = deadline - clock.Now;
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        var remaining = deadline - clock.Now;
+        return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
 
     /// <summary>Returns the arguments of an EVAL command.</summary>
-    public static ICollection<object> Eval(RedisScript script, RedisKey[] keys, RedisValue[] arguments) =>
+    public static ICollection<object> GetEvalArguments(RedisScript script, RedisKey[] keys, RedisValue[] arguments) =>
         (object[])[script.Text, keys.Length, .. keys.Cast<object>(), .. arguments.Cast<object>()];
 }

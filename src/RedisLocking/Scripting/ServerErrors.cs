@@ -47,7 +47,7 @@ internal static partial class ServerErrors
         + "Or set ConnectionString, with which RedisLocking has a client of its own";
 
     /// <summary>Why a call has no answer at its deadline.</summary>
-    public static string NoAnswer => PoolProbe.Starvation ?? "Redis did not answer in time";
+    public static string NoAnswer => ThreadPoolProbe.Starvation ?? "Redis did not answer in time";
 
     public static bool IsUnknownScript(Exception error) => error is RedisServerException && Begins(error, "NOSCRIPT");
 
@@ -100,12 +100,12 @@ internal static partial class ServerErrors
         NoPrimaryException => new StoreFailure(error.Message, mayHaveRun: false, error),
         RedisServerException => new StoreFailure(Explain(error, script), mayHaveRun: false, error)
         {
-            OfLock = RestOfLock(error.Message),
+            LockProblem = RestOfLock(error.Message),
             IsOtherKind = Begins(error, OtherKind),
             IsSessionOver = Begins(error, OfSession),
-            IsLasting = !IsPassing(error),
+            IsPermanent = !IsPassing(error),
         },
-        RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsLasting = !IsPassing(error) },
+        RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsPermanent = !IsPassing(error) },
         TimeoutException => new StoreFailure(NoAnswer, mayHaveRun: true, error),
         ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClient, mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
@@ -115,9 +115,9 @@ internal static partial class ServerErrors
     public static StoreFailure OfLayout(string error, RedisScript? script = null) =>
         new(Explain(error, script), mayHaveRun: false, innerException: null)
         {
-            OfLock = RestOfLock(error),
+            LockProblem = RestOfLock(error),
             IsOtherKind = error.StartsWith(OtherKind, StringComparison.Ordinal),
-            IsLasting = true,
+            IsPermanent = true,
         };
 
     /// <summary>The error for people, with advice if there is any. Lines of the script are named by their files.</summary>
@@ -143,15 +143,15 @@ internal static partial class ServerErrors
         var advice =
             error.Contains("NOAUTH", StringComparison.Ordinal) ? "Redis asks for a password, and got none or a wrong one: set password=… in the connection string"
             : error.Contains("WRONGPASS", StringComparison.Ordinal) || error.Contains("invalid password", StringComparison.Ordinal) ? "Redis refused password=… of the connection string"
-            : IsMissingPermission(error) ? $"the Redis user lacks a permission{(RefusedCommand.In(error) is { } command ? $", +{command}" : "")} (docs/redis.md lists those that are needed)"
-            : error.Contains(NotInScripts, StringComparison.Ordinal) ? $"this server allows no {RefusedCommand.In(error)?.ToUpperInvariant() ?? "such command"} in scripts"
+            : IsMissingPermission(error) ? $"the Redis user lacks a permission{(RejectedCommand.Find(error) is { } command ? $", +{command}" : "")} (docs/redis.md lists those that are needed)"
+            : error.Contains(NotInScripts, StringComparison.Ordinal) ? $"this server allows no {RejectedCommand.Find(error)?.ToUpperInvariant() ?? "such command"} in scripts"
             : error.Contains("READONLY", StringComparison.Ordinal) ? "the server is a replica and takes no writes: connect to the primary, or to the Sentinels with serviceName=…"
             : error.Contains("NOREPLICAS", StringComparison.Ordinal) ? "the primary has fewer replicas than min-replicas-to-write and takes no writes"
             : OutOfMemory().IsMatch(error) ? "Redis has reached its maxmemory: raise it, or delete data that is no longer needed"
             : error.Contains("non deterministic commands", StringComparison.Ordinal) ? "Redis has the setting 'lua-replicate-commands no', with which no lock can be granted: set it to yes, the default"
             : error.Contains("MISCONF", StringComparison.Ordinal) ? "Redis cannot persist and refuses writes: check its disk and its log"
             : null;
-        var answer = ScriptLine().Replace(error, place => script?.SourceOf(int.Parse(place.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? place.Value);
+        var answer = ScriptLine().Replace(error, place => script?.GetSourceLocation(int.Parse(place.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? place.Value);
         return advice is null ? $"Redis answered '{answer}'" : $"{advice}; Redis answered '{answer}'";
     }
 

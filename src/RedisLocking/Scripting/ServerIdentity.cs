@@ -13,7 +13,7 @@ internal sealed class ServerIdentity
 
     private readonly ScriptRunner _runner;
     private readonly Rounds<TimeSpan, string> _reads;
-    private volatile bool _isReadOutside;
+    private volatile bool _isReadByClient;
 
     public ServerIdentity(ScriptRunner runner)
     {
@@ -25,7 +25,7 @@ internal sealed class ServerIdentity
     /// Gets whether a script was denied <c>INFO</c>, so that the client reads it instead. An acquisition whose reply was lost then
     /// can't be verified and must not be used.
     /// </summary>
-    public bool IsReadOutside => _isReadOutside;
+    public bool IsReadByClient => _isReadByClient;
 
     /// <summary>Runs a script that checks whether its server is a member.</summary>
     /// <param name="client">The client.</param>
@@ -38,21 +38,21 @@ internal sealed class ServerIdentity
     {
         try
         {
-            if (!_isReadOutside)
+            if (!_isReadByClient)
                 return await send(arguments).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (ServerErrors.AsksForIdentity(error))
         {
-            _isReadOutside = true;
+            _isReadByClient = true;
         }
 
         var identity = await ReadAsync(client, key, deadline).ConfigureAwait(false);
         _runner.ThrowIfLate(_runner.Clock.Now, deadline);
-        var answer = await send([.. arguments, identity]).ConfigureAwait(false);
+        var reply = await send([.. arguments, identity]).ConfigureAwait(false);
         var identityAfter = await ReadAfterAsync(client, key, deadline).ConfigureAwait(false);
         if (identityAfter != identity)
             throw new StoreFailure("the server was restarted or promoted during the call", mayHaveRun: true, innerException: null);
-        return answer;
+        return reply;
     }
 
     // The script has already run, so no error here can look like a rejection, which would make the runner retry it.
@@ -70,14 +70,14 @@ internal sealed class ServerIdentity
 
     private async Task<string> ReadAsync(IConnectionMultiplexer client, RedisKey key, TimeSpan deadline)
     {
-        var primary = await _runner.AnswerAsync(PrimaryOf.KeyAsync(client, key), deadline).ConfigureAwait(false);
-        return await _runner.AnswerAsync(_reads.JoinAsync(primary, deadline), deadline).ConfigureAwait(false);
+        var primary = await _runner.WaitForReplyAsync(PrimaryLookup.FindAsync(client, key), deadline).ConfigureAwait(false);
+        return await _runner.WaitForReplyAsync(_reads.JoinAsync(primary, deadline), deadline).ConfigureAwait(false);
     }
 
     private async Task<string> ReadAsync(IServer server, TimeSpan deadline)
     {
         var reading = Task.WhenAll(server.ExecuteAsync("INFO", "server"), server.ExecuteAsync("INFO", "replication"));
-        var sections = await _runner.AnswerAsync(reading, deadline).ConfigureAwait(false);
+        var sections = await _runner.WaitForReplyAsync(reading, deadline).ConfigureAwait(false);
         var lines = sections.SelectMany(section => section.ToString().Split('\n', StringSplitOptions.TrimEntries)).ToList();
         var identity = string.Join(' ', Fields.Select(field => lines.Find(line => line.StartsWith(field, StringComparison.Ordinal))));
 
@@ -87,6 +87,6 @@ internal sealed class ServerIdentity
             return identity;
 
         const string reason = "INFO has no run_id on this server, so RestartHoldOff and a quorum cannot detect its restarts";
-        throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsLasting = true };
+        throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsPermanent = true };
     }
 }

@@ -14,7 +14,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     private bool _isRefreshing;
 
     /// <summary>Probes the server and stores the result, even if the caller has stopped waiting. The probe reads and writes no data.</summary>
-    public async Task<IConnectionMultiplexer> AskAsync(IConnectionMultiplexer client)
+    public async Task<IConnectionMultiplexer> ProbeAsync(IConnectionMultiplexer client)
     {
         // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
         // the first of those calls.
@@ -24,10 +24,10 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
             return client;
         }
 
-        var hasSlots = await RefusesAsync(client, keys.InTwoSlots).ConfigureAwait(false) ?? cluster.IsKnownToBeCluster;
+        var hasSlots = await RejectsAsync(client, keys.InTwoSlots).ConfigureAwait(false) ?? cluster.IsKnownToBeCluster;
         if (hasSlots)
         {
-            var needsEqualTags = await RefusesAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false;
+            var needsEqualTags = await RejectsAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false;
             cluster.Learn(isCluster: true, needsEqualTags);
         }
         else
@@ -53,12 +53,12 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         try
         {
             if (cluster.TakeQuestion() && (cluster.IsKnownToBeCluster || ClientView.KnowsCluster(client)))
-                await AskAsync(client).ConfigureAwait(false);
+                await ProbeAsync(client).ConfigureAwait(false);
         }
         catch (Exception error)
         {
             // Keep the previous result. After a permanent error, only the next connection change triggers another probe.
-            if (!ServerErrors.ToFailure(error).IsLasting)
+            if (!ServerErrors.ToFailure(error).IsPermanent)
                 cluster.AskAgain();
         }
         finally
@@ -68,11 +68,11 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     }
 
     /// <summary>Returns whether the server rejects a script that uses the keys together, or null if the Redis user lacks permission.</summary>
-    private static async Task<bool?> RefusesAsync(IConnectionMultiplexer client, RedisKey[] together)
+    private static async Task<bool?> RejectsAsync(IConnectionMultiplexer client, RedisKey[] probeKeys)
     {
         try
         {
-            object[] arguments = ["return 1", together.Length, .. together.Cast<object>()];
+            object[] arguments = ["return 1", probeKeys.Length, .. probeKeys.Cast<object>()];
             var call = client.GetDatabase().ExecuteAsync("EVAL", arguments, ScriptRunner.OnPrimary);
             await BlockedThread.Relay(call).ConfigureAwait(false);
             return false;
@@ -83,9 +83,9 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
         catch (RedisCommandException error) when (client.GetServers().Any(static server => server.ServerType == ServerType.Twemproxy))
         {
-            const string Why = "the connection has proxy=Twemproxy, and twemproxy is not supported, because a script needs multiple keys in a single slot. "
+            const string Reason = "the connection has proxy=Twemproxy, and twemproxy is not supported, because a script needs multiple keys in a single slot. "
                 + "Connect to one Redis, its Sentinels, or a Cluster";
-            throw new StoreFailure(Why, mayHaveRun: false, error) { IsLasting = true };
+            throw new StoreFailure(Reason, mayHaveRun: false, error) { IsPermanent = true };
         }
         catch (Exception error) when (ServerErrors.IsMissingPermission(error))
         {

@@ -12,7 +12,7 @@ internal sealed class StoreFailure : Exception
     /// <summary>
     /// Gets a description of a problem with the lock itself, which follows the lock name in a message. Null if the problem is with the store.
     /// </summary>
-    public string? OfLock { get; init; }
+    public string? LockProblem { get; init; }
 
     /// <summary>Gets whether the lock is held as a different lock type than the one requested (<c>other_kind</c> in <c>Scripting/layout.lua</c>).</summary>
     public bool IsOtherKind { get; init; }
@@ -21,7 +21,7 @@ internal sealed class StoreFailure : Exception
     public bool IsSessionOver { get; init; }
 
     /// <summary>Gets whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
-    public bool IsLasting { get; init; }
+    public bool IsPermanent { get; init; }
 
     /// <summary>Gets whether the script might have run, or might still run if a packet is delayed.</summary>
     public bool MayHaveRun { get; }
@@ -30,5 +30,5 @@ internal sealed class StoreFailure : Exception
     /// Creates the failure for a call with the keys of multiple locks when the server's layout has changed. The call can't be rebuilt, because a
     /// Cluster needs a separate call for each lock.
     /// </summary>
-    public static StoreFailure OfChangedSlots() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
+    public static StoreFailure SlotsChanged() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
 }

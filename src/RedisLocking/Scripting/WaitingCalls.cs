@@ -34,32 +34,32 @@ internal sealed class WaitingCalls
     /// <summary>Removes and returns the next call that still needs to be sent.</summary>
     public bool TryTake([NotNullWhen(true)] out BatchedCall? next, out bool goesAlone)
     {
-        goesAlone = HasWanted(_alone);
+        goesAlone = SkipToNeededCall(_alone);
         if (goesAlone)
             next = _alone.Dequeue();
         else
-            next = HasWanted(_batched) ? _batched.Dequeue() : null;
+            next = SkipToNeededCall(_batched) ? _batched.Dequeue() : null;
         return next is not null;
     }
 
     /// <summary>Moves calls to the batch until the batch can't accept the next one.</summary>
     public void FillUp(ScriptBatch batch)
     {
-        while (HasWanted(_batched) && batch.Takes(_batched.Peek()))
+        while (SkipToNeededCall(_batched) && batch.CanAdd(_batched.Peek()))
             batch.Add(_batched.Dequeue());
     }
 
     private static void TakeLate(Queue<BatchedCall> queue, TimeSpan now, ref List<BatchedCall>? late)
     {
-        while (queue.TryPeek(out var oldest) && oldest.Deadline - ScriptRunner.TooShort <= now)
+        while (queue.TryPeek(out var oldest) && oldest.Deadline - ScriptRunner.MinAttemptTime <= now)
             (late ??= []).Add(queue.Dequeue());
     }
 
-    private static bool HasWanted(Queue<BatchedCall> queue)
+    private static bool SkipToNeededCall(Queue<BatchedCall> queue)
     {
         while (queue.TryPeek(out var first))
         {
-            if (first.IsWanted)
+            if (first.IsNeeded)
                 return true;
             queue.Dequeue();
         }

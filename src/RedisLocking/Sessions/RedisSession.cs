@@ -20,9 +20,9 @@ namespace RedisLocking.Sessions;
 internal sealed class RedisSession : ILockSession
 {
     // This many releases complete well within the operation deadline.
-    private const int MostReleasesAtOnce = 4096;
+    private const int MaxConcurrentReleases = 4096;
 
-    private const string Over = "its session is over";
+    private const string ClosedReason = "its session is over";
 
     private readonly SessionLayout _layout;
     private readonly KeySpace _keys;
@@ -37,7 +37,7 @@ internal sealed class RedisSession : ILockSession
     private readonly Lazy<Task<bool>> _closing;
     private volatile RedisLease _lease = null!;
     private SessionMutexKind _mutex = null!;
-    private Func<LockName, IElection> _newElection = null!;
+    private Func<LockName, IElection> _createElection = null!;
     private volatile Task _lossReported = Task.CompletedTask;
     private volatile bool _isClosed;
     private volatile bool _isReleasing;
@@ -45,18 +45,18 @@ internal sealed class RedisSession : ILockSession
     /// <param name="layout">Describes how the session is stored in Redis.</param>
     /// <param name="ttl">The TTL of the session.</param>
     /// <param name="keys">Creates the Redis keys.</param>
-    /// <param name="ofSessions">The store for the lease on the session's key.</param>
+    /// <param name="sessionStore">The store for the lease on the session's key.</param>
     /// <param name="services">The services that all lock types share.</param>
     /// <param name="sessions">The sessions of the provider.</param>
-    public RedisSession(SessionLayout layout, TimeSpan ttl, KeySpace keys, LockStore ofSessions, ContentionServices services, RedisSessions sessions)
+    public RedisSession(SessionLayout layout, TimeSpan ttl, KeySpace keys, LockStore sessionStore, ContentionServices services, RedisSessions sessions)
     {
         _layout = layout;
         _keys = keys;
         _services = services;
         _sessions = sessions;
-        _kind = new SessionKind(ofSessions, services, OnLost);
+        _kind = new SessionKind(sessionStore, services, OnLost);
         _table = new LockTable(services);
-        _joint = sessions.NewJointCalls(layout, _table);
+        _joint = sessions.CreateJointCalls(layout, _table);
         _closing = new Lazy<Task<bool>>(CloseOnceAsync);
         Ttl = ttl;
     }
@@ -72,10 +72,10 @@ internal sealed class RedisSession : ILockSession
     public SlotLeases? SlotLeases { get; private set; }
 
     // While the provider is being disposed, the session's locks behave like locks without a session.
-    private bool IsProviderClosing => Hold.Host.IsClosing;
+    private bool IsProviderClosing => Entry.Host.IsClosing;
 
     /// <summary>Gets the lock entry of the session's key.</summary>
-    public Hold Hold => _lease.Hold;
+    public LockEntry Entry => _lease.Entry;
 
     /// <summary>Opens the session. Call this method once, before any other member.</summary>
     /// <exception cref="LockUnavailableException">Redis didn't respond. If the session was created anyway, it's removed.</exception>
@@ -84,22 +84,22 @@ internal sealed class RedisSession : ILockSession
         var terms = new LeaseTerms(Ttl, MaxHold: null);
         var lease = await _table.AcquireAsync(_kind, _layout.Keys, terms, TimeSpan.Zero, OnConflict.Throw, cancellationToken).ConfigureAwait(false);
         _lease = (RedisLease)lease!;
-        var store = _sessions.StoreOfLeases(_layout);
-        _mutex = new SessionMutexKind(LockKinds.Mutex, _layout.IdSuffix, Hold, store, _services, OnLeaseLost);
+        var store = _sessions.GetMutexStore(_layout);
+        _mutex = new SessionMutexKind(LockKinds.Mutex, _layout.IdSuffix, Entry, store, _services, OnLeaseLost);
         SlotLeases = _layout.HasSlots ? new SlotLeases(this, _table, _keys, store, _services) : null;
-        _newElection = _sessions.ElectionsOf(this);
+        _createElection = _sessions.CreateElectionFactory(this);
     }
 
     public IDistributedLock Mutex(LockName name)
     {
         ArgumentNullException.ThrowIfNull(name);
         ThrowIfClosed();
-        return new SessionLock(this, _mutex, _keys.Of(name), _layout.LeaseTerms, _table);
+        return new SessionLock(this, _mutex, _keys.ForLock(name), _layout.LeaseTerms, _table);
     }
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<RedisLock, LockTable>(locks, _table, static (part, table) => part.IsOf(table));
+        var parts = JointParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ThrowIfClosed();
         return parts is [var only] ? only : new SessionJointLock(this, parts, _joint);
     }
@@ -108,11 +108,11 @@ internal sealed class RedisSession : ILockSession
     {
         ArgumentNullException.ThrowIfNull(name);
         ThrowIfClosed();
-        return _newElection(name);
+        return _createElection(name);
     }
 
     /// <summary>Creates a lock of another type that is tied to the session. Its leases have the session's TTL and are renewed separately.</summary>
-    public RedisLock LockOf(LockKind kind, LockName name) => new SessionLock(this, kind, _keys.Of(name), new LeaseTerms(Ttl, MaxHold: null), _table);
+    public RedisLock CreateLock(LockKind kind, LockName name) => new SessionLock(this, kind, _keys.ForLock(name), new LeaseTerms(Ttl, MaxHold: null), _table);
 
     /// <summary>
     /// Called when a lease in the session is lost. If it was lost with the session or the provider, Redis might still have it, and
@@ -121,9 +121,9 @@ internal sealed class RedisSession : ILockSession
     public void OnLeaseLost(RedisLease lease)
     {
         // Redis can now grant this lock to another caller, and the session's Lost token must be canceled before that.
-        if (lease.Hold.Loss == LossCause.Expired)
-            Hold.Expire();
-        if (lease.Hold.Loss != LossCause.Session && lease.Hold.Loss != LossCause.Shutdown)
+        if (lease.Entry.Loss == LossCause.Expired)
+            Entry.Expire();
+        if (lease.Entry.Loss != LossCause.Session && lease.Entry.Loss != LossCause.Shutdown)
             return;
         _ended.Enqueue(lease);
 
@@ -156,53 +156,53 @@ internal sealed class RedisSession : ILockSession
     public void ThrowIfOver(LockName name, Exception? innerException = null)
     {
         // Read this first, because closing the session also releases its entry. A close between the two checks would otherwise look like a loss.
-        var isOver = Hold.IsOver;
+        var isOver = Entry.IsOver;
         ThrowIfClosed();
         if (isOver)
-            throw SessionText.Lost(name, Hold.Loss.Why, innerException);
+            throw SessionText.Lost(name, Entry.Loss.Description, innerException);
     }
 
     /// <summary>Handles a failure to acquire a lock, and throws if the cause is that the session is closed or lost.</summary>
-    public void ThrowIfOverAfter(LockName name, Exception failure)
+    public void ThrowIfCausedBySession(LockName name, Exception failure)
     {
         if (failure.InnerException is StoreFailure { IsSessionOver: true })
-            Hold.Refuse();
-        EndIfServerHasGotSlots();
+            Entry.OnMissingInRedis();
+        LoseIfSlotsEnabled();
         if (!IsProviderClosing)
             ThrowIfOver(name, failure);
     }
 
     /// <summary>Schedules immediate renewals to check whether Redis still has the session and all of its leases.</summary>
-    public void LookSoon()
+    public void RenewSoon()
     {
         if (_lease is null)
             return; // The session is still being opened.
-        Hold.RenewSoon();
-        foreach (var hold in HoldsOfLocks())
-            hold.RenewSoon();
+        Entry.RenewSoon();
+        foreach (var entry in GetLockEntries())
+            entry.RenewSoon();
     }
 
     /// <summary>
     /// Marks the session as lost if the server has started using hash slots. Scripts can then no longer read the session's key, so
     /// its locks wouldn't be freed after a crash.
     /// </summary>
-    public void EndIfServerHasGotSlots()
+    public void LoseIfSlotsEnabled()
     {
         if (_lease is not null && !_layout.HasSlots && _sessions.HasSlots)
-            LostHolds.Signal([Hold], LossCause.Slots).Report();
+            LostEntries.Signal([Entry], LossCause.HashSlotsEnabled).Report();
     }
 
     /// <summary>Fails all waiters and rejects new calls, because the provider is being disposed.</summary>
     public void CloseTable() => _table.Close();
 
     /// <summary>Returns a task that completes when the session has no pending calls. Call this method after <see cref="CloseTable"/>.</summary>
-    public Task EmptiedAsync() => _table.EmptiedAsync();
+    public Task WaitUntilEmptyAsync() => _table.WaitUntilEmptyAsync();
 
     // The provider logs a failed release and retries it.
     private static async Task RevokeInBackgroundAsync(RedisLease lease) => await lease.RevokeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // The table also contains the entry of the session itself.
-    private IEnumerable<Hold> HoldsOfLocks() => _table.Holds().Where(hold => hold != Hold);
+    private IEnumerable<LockEntry> GetLockEntries() => _table.GetEntries().Where(entry => entry != Entry);
 
     private void ThrowIfClosed()
     {
@@ -216,15 +216,15 @@ internal sealed class RedisSession : ILockSession
         _lease = lease; // The lease can be lost before OpenAsync has stored it.
         var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _lossReported = reported.Task;
-        var lost = LostHolds.Signal(HoldsOfLocks(), cause: null);
+        var lost = LostEntries.Signal(GetLockEntries(), cause: null);
 
         // Use another thread, because reporting 100,000 leases would delay other timers and replies.
         _ = Task.Run(
             () =>
             {
-                _table.Close(Over);
+                _table.Close(ClosedReason);
                 lost.Report();
-                _sessions.Forget(this);
+                _sessions.Remove(this);
                 reported.SetResult();
             },
             CancellationToken.None);
@@ -234,27 +234,27 @@ internal sealed class RedisSession : ILockSession
     {
         // Yield, because the caller might hold a lock or be on a thread that must not be delayed.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        _table.Close(Over);
+        _table.Close(ClosedReason);
 
         // Notify the holders first, and then delete the session in Redis. Without hash slots, that frees its locks even if their releases fail.
         CloseLeases();
-        var answer = _lease.ReleaseAsync();
+        var release = _lease.ReleaseAsync();
 
         // Repeat for leases that were acquired just before the table was closed.
         CloseLeases();
-        _sessions.Forget(this);
+        _sessions.Remove(this);
         await _lossReported.ConfigureAwait(false);
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
         await _services.Host.Background.WaitForAllAsync().ConfigureAwait(false);
-        var hasLasted = await answer.ConfigureAwait(false);
+        var wasAlive = await release.ConfigureAwait(false);
         if (failure is not null && _layout.HasSlots)
             throw new LockUnavailableException(_lease.Name, $"Not all locks of the session could be released. {failure.Message}", failure);
-        return hasLasted;
+        return wasAlive;
     }
 
     private void CloseLeases()
     {
-        foreach (var lease in LockLease.SignalAll(HoldsOfLocks().Select(hold => hold.Lease!), lost: false))
+        foreach (var lease in LockLease.SignalAll(GetLockEntries().Select(entry => entry.Lease!), lost: false))
         {
             lease.ReportEnd();
             _ended.Enqueue(lease);
@@ -265,11 +265,11 @@ internal sealed class RedisSession : ILockSession
     private async Task<LockUnavailableException?> ReleaseLeasesAsync()
     {
         _isReleasing = true;
-        foreach (var some in _ended.Chunk(MostReleasesAtOnce))
+        foreach (var chunk in _ended.Chunk(MaxConcurrentReleases))
         {
             try
             {
-                await Task.WhenAll(some.Select(lease => lease.RevokeAsync())).ConfigureAwait(false);
+                await Task.WhenAll(chunk.Select(lease => lease.RevokeAsync())).ConfigureAwait(false);
             }
             catch (LockUnavailableException failure)
             {

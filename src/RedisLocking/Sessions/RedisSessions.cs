@@ -10,7 +10,7 @@ internal sealed class RedisSessions
 {
     private readonly ConcurrentDictionary<RedisSession, bool> _open = [];
     private readonly LockScripts _scripts;
-    private readonly LockStore _ofSessions;
+    private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
     private readonly ContentionServices _services;
     private readonly RedisScript _joint;
@@ -23,7 +23,7 @@ internal sealed class RedisSessions
     /// <param name="services">The services that all lock types share.</param>
     public RedisSessions(LockStore mutexes, TimeSpan? holdOff, ScriptRunner runner, ContentionServices services)
     {
-        _ofSessions = mutexes;
+        _sessionStore = mutexes;
         _scripts = SessionScripts.For(holdOff);
         _joint = SessionScripts.JointFor(holdOff);
         _plainJoint = JointScripts.For(holdOff);
@@ -32,16 +32,16 @@ internal sealed class RedisSessions
 
         // A server that was promoted or restarted might have lost a lock but kept its session, and the lock's next renewal might be
         // far in the future.
-        runner.Connection.WhenRestored(() => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.LookSoon(), this, preferLocal: false));
+        runner.Connection.WhenRestored(() => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.RenewSoon(), this, preferLocal: false));
         runner.Connection.Cluster.OnGainedSlots =
-            () => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.EndThoseWithoutSlots(), this, preferLocal: false);
+            () => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.OnSlotsEnabled(), this, preferLocal: false);
     }
 
     /// <summary>
     /// Gets a function that creates the election factory for a session. Call it once per session, because the session's candidates
     /// must share one <see cref="LockKind"/>.
     /// </summary>
-    public required Func<RedisSession, Func<LockName, IElection>> ElectionsOf { get; init; }
+    public required Func<RedisSession, Func<LockName, IElection>> CreateElectionFactory { get; init; }
 
     /// <summary>Gets whether the server is known to have hash slots.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
@@ -53,24 +53,24 @@ internal sealed class RedisSessions
         var id = _services.Ids.NextSession();
         try
         {
-            await _runner.OpenAsync(_services.Host.Clock.Now + _ofSessions.OperationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+            await _runner.OpenAsync(_services.Host.Clock.Now + _sessionStore.OperationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
             var layout = _runner.IsCluster() ? SessionLayout.WithSlots(id, ttl, _runner.Keys) : SessionLayout.WithoutSlots(id, ttl, _runner.Keys);
-            return await OpenAsync(new RedisSession(layout, ttl, _runner.Keys, _ofSessions, _services, this), cancellationToken).ConfigureAwait(false);
+            return await OpenAsync(new RedisSession(layout, ttl, _runner.Keys, _sessionStore, _services, this), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is StoreFailure or LockUnavailableException)
         {
             var cause = failure.InnerException as StoreFailure ?? failure;
-            throw new LockUnavailableException(_runner.Keys.OfSession(id).Name, $"No session could be opened: {cause.Message}.", failure);
+            throw new LockUnavailableException(_runner.Keys.ForSession(id).Name, $"No session could be opened: {cause.Message}.", failure);
         }
     }
 
     /// <summary>Returns the store for the mutexes of a session.</summary>
-    public LockStore StoreOfLeases(SessionLayout layout) =>
-        layout.CheckedKey is { } key ? new LockStore(_scripts, _runner, _services.Host, _ofSessions.OperationDeadline, key) : _ofSessions;
+    public LockStore GetMutexStore(SessionLayout layout) =>
+        layout.CheckedKey is { } key ? new LockStore(_scripts, _runner, _services.Host, _sessionStore.OperationDeadline, key) : _sessionStore;
 
     /// <summary>Creates the object that acquires multiple locks of a session in one call.</summary>
-    public JointCalls NewJointCalls(SessionLayout layout, LockTable table) =>
-        new(layout.HasSlots ? _plainJoint : _joint, _runner, table, _services.Host, _ofSessions.OperationDeadline, layout.CheckedKey);
+    public JointCalls CreateJointCalls(SessionLayout layout, LockTable table) =>
+        new(layout.HasSlots ? _plainJoint : _joint, _runner, table, _services.Host, _sessionStore.OperationDeadline, layout.CheckedKey);
 
     /// <summary>Prevents all sessions from acquiring more locks, because the provider is being disposed.</summary>
     public void Close()
@@ -81,22 +81,22 @@ internal sealed class RedisSessions
     }
 
     /// <summary>Returns a task that completes when no session has a pending call. Call this method after <see cref="Close"/>.</summary>
-    public Task EmptiedAsync() => Task.WhenAll(_open.Keys.Select(session => session.EmptiedAsync()));
+    public Task WaitUntilEmptyAsync() => Task.WhenAll(_open.Keys.Select(session => session.WaitUntilEmptyAsync()));
 
-    private void LookSoon()
+    private void RenewSoon()
     {
         foreach (var session in _open.Keys)
-            session.LookSoon();
+            session.RenewSoon();
     }
 
-    private void EndThoseWithoutSlots()
+    private void OnSlotsEnabled()
     {
         foreach (var session in _open.Keys)
-            session.EndIfServerHasGotSlots();
+            session.LoseIfSlotsEnabled();
     }
 
     /// <summary>Stops tracking a session that was closed or lost. This method can be called twice for a session.</summary>
-    public void Forget(RedisSession session)
+    public void Remove(RedisSession session)
     {
         // A provider that is being disposed still has to wait for the session's calls.
         if (!_closed)
@@ -115,7 +115,7 @@ internal sealed class RedisSessions
         }
         catch
         {
-            Forget(session);
+            Remove(session);
             throw;
         }
     }

@@ -16,7 +16,7 @@ internal sealed class SessionJointLock(RedisSession session, RedisLock[] locks, 
         }
         catch (Exception failure) when (failure is LockUnavailableException or ObjectDisposedException)
         {
-            session.ThrowIfOverAfter(Name, failure);
+            session.ThrowIfCausedBySession(Name, failure);
             throw;
         }
     }

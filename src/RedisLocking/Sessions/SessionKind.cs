@@ -16,15 +16,15 @@ namespace RedisLocking.Sessions;
 internal sealed class SessionKind(LockStore store, ContentionServices services, Action<RedisLease> onLost)
     : ScriptedKind(LockKinds.Session, "", store, services)
 {
-    public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new SessionLease(hold, token, onLost);
+    public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionLease(entry, token, onLost);
 
-    private sealed class SessionLease(Hold hold, FencingToken token, Action<RedisLease> onLost) : RedisLease(hold, token, pass: 0)
+    private sealed class SessionLease(LockEntry entry, FencingToken token, Action<RedisLease> onLost) : RedisLease(entry, token, pass: 0)
     {
         // About twice the time that it takes to cancel one of 100,000 Lost tokens. All leases of the provider are counted, because other sessions can
         // be lost at the same time.
-        private const long TicksForEachLease = 5 * TimeSpan.TicksPerMicrosecond;
+        private const long TicksPerLease = 5 * TimeSpan.TicksPerMicrosecond;
 
-        public override TimeSpan TimeToSignal => TimeSpan.FromTicks(Math.Min(Hold.Host.Unreleased * TicksForEachLease, Hold.Ttl.Ticks / 4));
+        public override TimeSpan TimeToSignal => TimeSpan.FromTicks(Math.Min(Entry.Host.Unreleased * TicksPerLease, Entry.Ttl.Ticks / 4));
 
         protected override void OnEnded(bool lost)
         {

@@ -13,7 +13,7 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
 {
     // This TTL matters only if the session's process has crashed and no other process requests the lock. A running process renews each lock after a
     // third of the TTL, to detect a single missing lock. For 100,000 leases, that takes one call every three seconds.
-    private static readonly TimeSpan LeastLockTtl = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinLockTtl = TimeSpan.FromHours(1);
 
     /// <summary>Gets the suffix of the lease IDs.</summary>
     public string IdSuffix => HasSlots ? "" : SessionText.Suffix(Id);
@@ -24,12 +24,12 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
     /// <summary>Creates a layout in which the lease IDs refer to the session, and the leases are valid as long as its key exists.</summary>
     /// <remarks>When a lease is renewed, two thirds of its TTL remain. That must still cover the full TTL of the session.</remarks>
     public static SessionLayout WithoutSlots(string id, TimeSpan ttl, KeySpace keys) =>
-        new(id, keys.OfSession(id), new LeaseTerms(LeastLockTtl + (1.5 * ttl), MaxHold: null, Session: id), HasSlots: false);
+        new(id, keys.ForSession(id), new LeaseTerms(MinLockTtl + (1.5 * ttl), MaxHold: null, Session: id), HasSlots: false);
 
     /// <summary>
     /// Creates a layout in which the leases are regular leases with the session's TTL, and only their process ties them together. Their IDs must not
     /// refer to the session, because the scripts of every version would then read its key, which is in another slot.
     /// </summary>
     public static SessionLayout WithSlots(string id, TimeSpan ttl, KeySpace keys) =>
-        new(id, keys.OfSessionInSlot("session:" + id), new LeaseTerms(ttl, MaxHold: null), HasSlots: true);
+        new(id, keys.ForSessionInSlot("session:" + id), new LeaseTerms(ttl, MaxHold: null), HasSlots: true);
 }

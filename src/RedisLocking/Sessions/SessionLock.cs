@@ -9,7 +9,7 @@ namespace RedisLocking.Sessions;
 /// </summary>
 internal sealed class SessionLock(RedisSession session, LockKind kind, LockKeys keys, LeaseTerms terms, LockTable table) : RedisLock(kind, keys, terms, table)
 {
-    public override bool IsOfSession => true;
+    public override bool BelongsToSession => true;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
@@ -20,7 +20,7 @@ internal sealed class SessionLock(RedisSession session, LockKind kind, LockKeys 
         }
         catch (Exception failure) when (failure is LockUnavailableException or ObjectDisposedException)
         {
-            session.ThrowIfOverAfter(Name, failure);
+            session.ThrowIfCausedBySession(Name, failure);
             throw;
         }
     }

@@ -13,17 +13,17 @@ namespace RedisLocking.Sessions;
 /// <param name="store">The store for the session's locks.</param>
 /// <param name="services">The services that all lock types share.</param>
 /// <param name="onLost">Called for each lease that is lost.</param>
-internal sealed class SessionMutexKind(string name, string idSuffix, Hold session, LockStore store, ContentionServices services, Action<RedisLease> onLost)
+internal sealed class SessionMutexKind(string name, string idSuffix, LockEntry session, LockStore store, ContentionServices services, Action<RedisLease> onLost)
     : MutexKind(store, services, idSuffix, name)
 {
-    public override Hold? Session => session;
+    public override LockEntry? Session => session;
 
-    public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new SessionMutexLease(hold, token, pass, onLost);
+    public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionMutexLease(entry, token, pass, onLost);
 
-    public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) =>
-        throw SessionText.NotDetachable(hold.Keys.Name);
+    public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) =>
+        throw SessionText.NotDetachable(entry.Keys.Name);
 
-    private sealed class SessionMutexLease(Hold hold, FencingToken token, int pass, Action<RedisLease> onLost) : RedisLease(hold, token, pass)
+    private sealed class SessionMutexLease(LockEntry entry, FencingToken token, int pass, Action<RedisLease> onLost) : RedisLease(entry, token, pass)
     {
         protected override void OnEnded(bool lost)
         {

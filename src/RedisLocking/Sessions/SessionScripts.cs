@@ -25,7 +25,7 @@ internal static class SessionScripts
     private static LockScripts Load(TimeSpan? holdOff) => MutexScripts.For(holdOff) with
     {
         Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", Alive),
-        Ask = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", Alive),
-        Stay = RedisScript.Load("Mutexes/stay.lua", Alive),
+        Poll = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", Alive),
+        KeepAlive = RedisScript.Load("Mutexes/stay.lua", Alive),
     };
 }

@@ -31,21 +31,21 @@ internal sealed class SlotLeases
         _session = session;
         _table = table;
         _keySpace = keySpace;
-        _kind = new SessionMutexKind(session.Lease.Kind, idSuffix: "", session.Hold, store, services, OnLost);
+        _kind = new SessionMutexKind(session.Lease.Kind, idSuffix: "", session.Entry, store, services, OnLost);
     }
 
     /// <summary>Returns the lease in a slot, or null if it hasn't been acquired.</summary>
-    public RedisLease? Find(int slot) => _leases.GetValueOrDefault(slot)?.Value is { IsCompletedSuccessfully: true } taken ? taken.Result : null;
+    public RedisLease? Find(int slot) => _leases.GetValueOrDefault(slot)?.Value is { IsCompletedSuccessfully: true } acquisition ? acquisition.Result : null;
 
     /// <summary>Acquires the lease in a slot, unless it's already acquired or the session is over.</summary>
     /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
-    public Task TakeAsync(int slot) => _leases.GetOrAdd(slot, _ => new Lazy<Task<RedisLease?>>(() => TakeOnceAsync(slot))).Value;
+    public Task AcquireAsync(int slot) => _leases.GetOrAdd(slot, _ => new Lazy<Task<RedisLease?>>(() => AcquireCoreAsync(slot))).Value;
 
-    public LockKeys KeysOf(int slot) => _keys.GetOrAdd(slot, _ => _keySpace.OfSessionInSlot(NameIn(slot)));
+    public LockKeys GetKeys(int slot) => _keys.GetOrAdd(slot, _ => _keySpace.ForSessionInSlot(FindNameInSlot(slot)));
 
-    private async Task<RedisLease?> TakeOnceAsync(int slot)
+    private async Task<RedisLease?> AcquireCoreAsync(int slot)
     {
-        var keys = KeysOf(slot);
+        var keys = GetKeys(slot);
         try
         {
             // Wait for the lock, because a failed attempt can hold the key until it's swept.
@@ -54,7 +54,7 @@ internal sealed class SlotLeases
             var lease = await _table.AcquireAsync(_kind, keys, terms, wait, OnConflict.ReturnNull, CancellationToken.None).ConfigureAwait(false);
             return (RedisLease?)lease ?? throw new LockUnavailableException(keys.Name, "the session could not acquire its key in the hash slot of the entry");
         }
-        catch (Exception failure) when (failure is ObjectDisposedException || (failure is LockUnavailableException && _session.Hold.IsOver))
+        catch (Exception failure) when (failure is ObjectDisposedException || (failure is LockUnavailableException && _session.Entry.IsOver))
         {
             return null;
         }
@@ -69,12 +69,12 @@ internal sealed class SlotLeases
     private void OnLost(RedisLease lease)
     {
         _session.OnLeaseLost(lease);
-        if (lease.Hold.Loss == LossCause.Refused)
-            _session.Hold.Refuse();
+        if (lease.Entry.Loss == LossCause.Rejected)
+            _session.Entry.OnMissingInRedis();
     }
 
     // A lock's name determines its slot, so try names until one matches. On average, one in 16,384 does.
-    private LockName NameIn(int slot) => Enumerable.Range(0, int.MaxValue)
+    private LockName FindNameInSlot(int slot) => Enumerable.Range(0, int.MaxValue)
         .Select(number => new LockName(string.Create(CultureInfo.InvariantCulture, $"{_session.Lease.Name}:{number}")))
-        .First(name => KeySpace.SlotOf(name) == slot);
+        .First(name => KeySpace.GetSlot(name) == slot);
 }

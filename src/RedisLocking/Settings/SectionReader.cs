@@ -45,7 +45,7 @@ internal sealed class SectionReader
 
     private void ReportUnknownName(IConfigurationSection setting, string[] names, bool isShared)
     {
-        var similarName = Spelling.Closest(setting.Key, names);
+        var similarName = Spelling.FindClosest(setting.Key, names);
         var isMisspelled = similarName is not null && (!isShared || similarName.Length >= MinDistinctiveNameLength);
         if (isMisspelled)
         {

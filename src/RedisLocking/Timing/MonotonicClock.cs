@@ -15,19 +15,19 @@ namespace RedisLocking.Timing;
 internal sealed class MonotonicClock
 {
     // Timestamps advance by more than this while a machine suspends and resumes, so most reads can skip the wall clock.
-    private const long CompareEvery = TimeSpan.TicksPerMillisecond;
+    private const long ComparisonInterval = TimeSpan.TicksPerMillisecond;
 
     // Larger than the resolution of wall clocks.
-    private const long LeastJump = 50 * TimeSpan.TicksPerMillisecond;
+    private const long MinJump = 50 * TimeSpan.TicksPerMillisecond;
 
     private readonly Lock _gate = new();
-    private readonly TimeProvider _wall;
+    private readonly TimeProvider _wallClock;
     private readonly long _start;
     private long _comparedAt;
     private long _suspended;
 
     // The wall clock minus the elapsed time at the last comparison. It can be overestimated, but never underestimated.
-    private long _lead;
+    private long _wallClockOffset;
 
     public MonotonicClock(TimeProvider time)
         : this(time, TimeProvider.System)
@@ -44,9 +44,9 @@ internal sealed class MonotonicClock
         var before = machine.GetTimestamp();
         _start = time.GetTimestamp();
         var after = machine.GetTimestamp();
-        var hasTimestampsOfMachine = time.TimestampFrequency == machine.TimestampFrequency && before <= _start && _start <= after;
-        _wall = hasTimestampsOfMachine ? machine : time;
-        _lead = _wall.GetUtcNow().UtcTicks;
+        var usesMachineTimestamps = time.TimestampFrequency == machine.TimestampFrequency && before <= _start && _start <= after;
+        _wallClock = usesMachineTimestamps ? machine : time;
+        _wallClockOffset = _wallClock.GetUtcNow().UtcTicks;
     }
 
     public TimeProvider Provider { get; }
@@ -56,7 +56,7 @@ internal sealed class MonotonicClock
         get
         {
             var elapsed = Elapsed;
-            if (elapsed - Volatile.Read(ref _comparedAt) >= CompareEvery)
+            if (elapsed - Volatile.Read(ref _comparedAt) >= ComparisonInterval)
                 CompareWithWallClock();
             return TimeSpan.FromTicks(elapsed + Volatile.Read(ref _suspended));
         }
@@ -70,12 +70,12 @@ internal sealed class MonotonicClock
         {
             // The thread can be paused between two reads, which must not look like a jump.
             var before = Elapsed;
-            var wall = _wall.GetUtcNow().UtcTicks;
+            var wall = _wallClock.GetUtcNow().UtcTicks;
             var after = Elapsed;
-            var jump = wall - after - _lead;
-            if (jump >= LeastJump)
+            var jump = wall - after - _wallClockOffset;
+            if (jump >= MinJump)
                 Volatile.Write(ref _suspended, _suspended + jump);
-            _lead = wall - before;
+            _wallClockOffset = wall - before;
             Volatile.Write(ref _comparedAt, before);
         }
     }

@@ -14,7 +14,7 @@ internal sealed class TimingWheel : IDisposable
     private const long TicksPerSlot = 5 * TimeSpan.TicksPerMillisecond;
 
     // A timer doesn't advance while the machine is suspended. This is the longest that the wheel takes to detect the elapsed time after resuming.
-    private const double LongestSleepMilliseconds = 250;
+    private const double MaxSleepMilliseconds = 250;
 
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock;
@@ -29,7 +29,7 @@ internal sealed class TimingWheel : IDisposable
     public TimingWheel(MonotonicClock clock)
     {
         _clock = clock;
-        _timer = ThreadTimer.Create(clock.Provider, static wheel => ((TimingWheel)wheel!).Turn(), this);
+        _timer = ThreadTimer.Create(clock.Provider, static wheel => ((TimingWheel)wheel!).OnTimer(), this);
     }
 
     public TimeSpan Now => _clock.Now;
@@ -89,13 +89,13 @@ internal sealed class TimingWheel : IDisposable
         _timer.Dispose();
     }
 
-    private void Turn()
+    private void OnTimer()
     {
         // The timers of an injected clock fire on threads that this library doesn't own.
         using var critical = TimeCritical.Enter();
 
         // Every pending call has an entry, so this method runs multiple times before the call's deadline.
-        PoolProbe.Send();
+        ThreadPoolProbe.Start();
 
         // Process one tick at a time, because the timer can fire again while its callback is running.
         lock (_due)
@@ -143,7 +143,7 @@ internal sealed class TimingWheel : IDisposable
         var delay = TimeSpan.FromTicks(tick * TicksPerSlot) - _clock.Now;
 
         // Round up to the timer resolution of 1 ms. A timer that fired early would only have to be set again.
-        var milliseconds = Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, LongestSleepMilliseconds);
+        var milliseconds = Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, MaxSleepMilliseconds);
         _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }
 

@@ -11,42 +11,42 @@ namespace RedisLocking.Waiting;
 internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
     : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
-    private ManualResetValueTaskSourceCore<LockAttempt> _end = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<LockAttempt> _completion = new() { RunContinuationsAsynchronously = true };
 
-    public ValueTask<ILockLease?> Task => new(this, _end.Version);
+    public ValueTask<ILockLease?> Task => new(this, _completion.Version);
 
-    public override void End(LockAttempt attempt)
+    public override void Complete(LockAttempt attempt)
     {
         Disarm();
         if (attempt.Lease is null && FindDeadlock(name: null, attempt) is { } deadlock)
-            _end.SetException(deadlock);
+            _completion.SetException(deadlock);
         else
-            _end.SetResult(attempt);
+            _completion.SetResult(attempt);
     }
 
     public override void Fail(Exception failure)
     {
         Disarm();
-        _end.SetException(failure);
+        _completion.SetException(failure);
     }
 
     public ILockLease? GetResult(short token)
     {
         Unregister();
-        return AddToFlow(_end.GetResult(token).ToLease(Queue.Name, Wait, OnConflict));
+        return AddToFlow(_completion.GetResult(token).ToLease(Queue.Name, Wait, OnConflict));
     }
 
-    public ValueTaskSourceStatus GetStatus(short token) => _end.GetStatus(token);
+    public ValueTaskSourceStatus GetStatus(short token) => _completion.GetStatus(token);
 
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
     {
         if (BlockedThread.Current is not { } thread)
         {
-            _end.OnCompleted(continuation, state, token, flags);
+            _completion.OnCompleted(continuation, state, token, flags);
             return;
         }
 
         using (thread.Capture())
-            _end.OnCompleted(continuation, state, token, flags | ValueTaskSourceOnCompletedFlags.UseSchedulingContext);
+            _completion.OnCompleted(continuation, state, token, flags | ValueTaskSourceOnCompletedFlags.UseSchedulingContext);
     }
 }

@@ -7,10 +7,10 @@ namespace RedisLocking.Waiting;
 internal interface IWakeChannel
 {
     /// <summary>Gets the maximum interval between a waiter's calls. It's short unless messages are known to arrive.</summary>
-    TimeSpan LongestPause { get; }
+    TimeSpan MaxPollInterval { get; }
 
-    /// <summary>Returns whether the keep-alive that is about to be sent must publish a probe (<see cref="Echo"/>).</summary>
-    bool WantsEcho(TimeSpan now);
+    /// <summary>Returns whether the keep-alive that is about to be sent must publish a probe (<see cref="PubSubProbe"/>).</summary>
+    bool TryBeginProbe(TimeSpan now);
 
     /// <summary>Registers a waiter. Call this method before the ID is sent to Redis, because a message can arrive before the reply.</summary>
     void Add(string leaseId, IWakeable waiting);

@@ -11,11 +11,11 @@ internal interface IWakeable
     /// <summary>
     /// Handles a handoff message. Returns false if the object is no longer waiting. Runs on the client's reader thread, so it must return quickly.
     /// </summary>
-    bool OnGrantMessage(in Grant grant);
+    bool OnHandoffMessage(in HandoffMessage handoff);
 
     /// <summary>
-    /// Ensures that the object checks the lock within <paramref name="pause"/> if it's still waiting, because the lock might be free by then. Runs on
+    /// Ensures that the object checks the lock within <paramref name="delay"/> if it's still waiting, because the lock might be free by then. Runs on
     /// the client's reader thread, so it must return quickly.
     /// </summary>
-    void AskWithin(TimeSpan pause);
+    void PollWithin(TimeSpan delay);
 }

@@ -4,13 +4,13 @@ namespace RedisLocking.Waiting;
 internal static class WaitTimes
 {
     /// <summary>The handoff window: how long a lock is reserved for a waiter after a handoff, until that waiter sets the full TTL.</summary>
-    public static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan HandoffWindow = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// The interval at which a waiter polls while it can't rely on messages. It's a quarter of the handoff window, so that one late
     /// reply doesn't cause a missed handoff.
     /// </summary>
-    public static readonly TimeSpan AskEvery = Claim / 4;
+    public static readonly TimeSpan PollInterval = HandoffWindow / 4;
 
     /// <summary>How long a queue remains in Redis after its last poll or keep-alive, if all waiting processes are gone.</summary>
     public static readonly TimeSpan QueueTtl = TimeSpan.FromSeconds(30);
@@ -22,5 +22,5 @@ internal static class WaitTimes
     /// Returns the maximum interval between keep-alives while messages are known to arrive. A waiter is delayed by this long only if the lock's key
     /// is deleted or a connection silently fails. The interval grows with the number of waiters in the process, up to half of <see cref="QueueTtl"/>.
     /// </summary>
-    public static TimeSpan LongestPause(int waiters) => TimeSpan.FromMilliseconds(5000 + Math.Min(waiters, 10_000));
+    public static TimeSpan GetMaxPollInterval(int waiters) => TimeSpan.FromMilliseconds(5000 + Math.Min(waiters, 10_000));
 }

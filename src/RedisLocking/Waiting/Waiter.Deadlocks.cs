@@ -9,7 +9,7 @@ internal abstract partial class Waiter
     // If this wait started a cycle, the victim is aborted up to a second before the timeout, and the cycle must be observed before that.
     private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan AtOnce = TimeSpan.FromTicks(1);
+    private static readonly TimeSpan Immediately = TimeSpan.FromTicks(1);
 
     // Set until the first step, which reports the wait together with the leases of its async flow.
     private ExecutionContext? _flow;
@@ -17,8 +17,8 @@ internal abstract partial class Waiter
     // Set until the second step, which starts watching for a cycle that blocks this wait.
     private bool _mustWatch;
 
-    /// <inheritdoc cref="Core.Locks.Deadlocks.RecentDeadlocks.MustGiveWay"/>
-    public bool GivesWay { get; private set; }
+    /// <inheritdoc cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>
+    public bool IsPreferredVictim { get; private set; }
 
     /// <summary>
     /// Gets or sets the action that aborts the waiter as a deadlock victim if it times out before the detector does so. It's set only while the
@@ -34,12 +34,12 @@ internal abstract partial class Waiter
     protected virtual bool MayHoldLocks => FlowLeases.Any;
 
     /// <summary>Gets the time from the start of the wait to its next detection step, or to its timeout.</summary>
-    private TimeSpan NextCall
+    private TimeSpan NextDueAfter
     {
         get
         {
             if (_flow is not null)
-                return GivesWay ? AtOnce : Queue.Rules.SearchAfter!.Value;
+                return IsPreferredVictim ? Immediately : Queue.Rules.SearchAfter!.Value;
             if (!_mustWatch)
                 return Wait;
             return TimeSpan.FromTicks(Math.Max((Wait - WatchTime).Ticks, Queue.Rules.SearchAfter!.Value.Ticks));
@@ -47,12 +47,12 @@ internal abstract partial class Waiter
     }
 
     /// <summary>Completes the wait as a deadlock victim.</summary>
-    public void EndAsVictim(LockDeadlockException deadlock)
+    public void CompleteAsVictim(LockDeadlockException deadlock)
     {
         if (OnConflict == OnConflict.Throw)
             Fail(deadlock);
         else
-            End(LockAttempt.Conflict(holderExpiresIn: null));
+            Complete(LockAttempt.Conflict(holderExpiresIn: null));
     }
 
     /// <summary>Returns the exception to throw instead of a conflict if the caller waited in or behind a deadlock, and otherwise null.</summary>
@@ -67,18 +67,18 @@ internal abstract partial class Waiter
         return isCurrentQueue ? search.Recent.ExplainTimeout(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now) : null;
     }
 
-    private void PrepareSearch()
+    private void PrepareDetection()
     {
         var queue = Queue;
         _mustWatch = OnConflict == OnConflict.Throw && Wait != Timeout.InfiniteTimeSpan && queue.Deadlocks is not null;
         if (!MayHoldLocks)
             return;
         _flow = ExecutionContext.Capture();
-        GivesWay = queue.Deadlocks?.Recent.MustGiveWay(queue.Rules, Began) == true;
+        IsPreferredVictim = queue.Deadlocks?.Recent.MustYield(queue.Rules, StartedAt) == true;
     }
 
     /// <summary>Runs the next detection step. Returns false if there's none left.</summary>
-    private bool TakeSearchStep()
+    private bool TryRunDetectionStep()
     {
         if (_flow is { } flow)
         {
@@ -90,7 +90,7 @@ internal abstract partial class Waiter
         if (!_mustWatch)
             return false;
         _mustWatch = false;
-        Queue.Deadlocks?.WatchUntil(Began + Wait);
+        Queue.Deadlocks?.WatchUntil(StartedAt + Wait);
         return true;
     }
 }

@@ -17,14 +17,14 @@ namespace RedisLocking.Waiting;
 internal abstract partial class Waiter : IScheduled
 {
     // Longer waits could overflow a TimeSpan, and 100 years is effectively infinite.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(36_500);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromDays(36_500);
 
     private readonly CancellationToken _cancellation;
     private CancellationTokenRegistration _registration;
     private volatile ILocalQueue? _queue;
     private volatile bool _isQueued;
-    private volatile bool _due;
-    private volatile bool _ended;
+    private volatile bool _hasTimedOut;
+    private volatile bool _isCompleted;
     private WheelLinks _links;
 
     protected Waiter(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
@@ -35,12 +35,12 @@ internal abstract partial class Waiter : IScheduled
     }
 
     /// <summary>Gets the time at which the wait started.</summary>
-    public TimeSpan Began { get; private set; }
+    public TimeSpan StartedAt { get; private set; }
 
     /// <summary>Gets or sets the entry in the caller's async flow that receives the lease. Null if other code completes that entry.</summary>
     public FlowEntry? Entry { get; set; }
 
-    public bool HasEnded => _ended;
+    public bool IsCompleted => _isCompleted;
 
     /// <summary>Gets the lease settings that this waiter requests in its current queue.</summary>
     public LeaseTerms Terms { get; private set; } = null!;
@@ -48,7 +48,7 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>
     /// Gets or sets whether the waiter accepts only the result of the call in progress, instead of waiting for another. Guarded by the queue's gate.
     /// </summary>
-    public bool AsksOnce { get; set; }
+    public bool IsLastAttempt { get; set; }
 
     /// <summary>Gets or sets the waiter's arrival number, if its queue assigns one. Guarded by the queue's gate.</summary>
     public long Arrival { get; set; }
@@ -70,7 +70,7 @@ internal abstract partial class Waiter : IScheduled
     ref WheelLinks IScheduled.Links => ref _links;
 
     /// <summary>Gets whether the wait has reached its timeout.</summary>
-    protected bool IsDue => _due;
+    protected bool HasTimedOut => _hasTimedOut;
 
     /// <summary>Gets the current queue, or the most recent one.</summary>
     public ILocalQueue Queue => _queue!;
@@ -80,8 +80,8 @@ internal abstract partial class Waiter : IScheduled
 
     public OnConflict OnConflict { get; }
 
-    /// <inheritdoc cref="BlockedWait.Taken"/>
-    public virtual RedisLease[] Taken_NeedsGate() => [];
+    /// <inheritdoc cref="BlockedWait.Acquired"/>
+    public virtual RedisLease[] GetAcquired_NeedsGate() => [];
 
     /// <summary>
     /// Returns whether the waiter is currently in the specified queue. The order of the two checks matters: if the waiter is queued but not in this
@@ -90,30 +90,30 @@ internal abstract partial class Waiter : IScheduled
     public bool IsIn_NeedsGate(ILocalQueue queue) => _isQueued && _queue == queue;
 
     /// <summary>Assigns the waiter to a queue. Call this method before the waiter is added to the queue's list.</summary>
-    public void Enter_NeedsGate(ILocalQueue queue, LeaseTerms terms, bool asksOnce)
+    public void Enter_NeedsGate(ILocalQueue queue, LeaseTerms terms, bool isLastAttempt)
     {
         _queue = queue;
         Terms = terms;
-        AsksOnce = asksOnce;
+        IsLastAttempt = isLastAttempt;
     }
 
     /// <summary>
     /// Starts the timeout and registers for cancellation. Called in the caller's async flow after the waiter has joined its first queue, so the wait
     /// can complete at any time.
     /// </summary>
-    public void Arm(TimeSpan began)
+    public void Arm(TimeSpan startedAt)
     {
-        if (_ended) // The wait might have completed before the waiter joined a queue.
+        if (_isCompleted) // The wait might have completed before the waiter joined a queue.
             return;
-        Began = began;
+        StartedAt = startedAt;
         if (Queue.Rules.Searches(Wait))
-            PrepareSearch();
-        Schedule(NextCall);
+            PrepareDetection();
+        Schedule(NextDueAfter);
 
         if (!_cancellation.CanBeCanceled)
             return;
-        _registration = _cancellation.UnsafeRegister(static waiter => ((Waiter)waiter!).OnCancelled(), this);
-        if (_ended)
+        _registration = _cancellation.UnsafeRegister(static waiter => ((Waiter)waiter!).OnCanceled(), this);
+        if (_isCompleted)
             _registration.Unregister();
     }
 
@@ -121,31 +121,31 @@ internal abstract partial class Waiter : IScheduled
     public void CheckFlags()
     {
         Interlocked.MemoryBarrier();
-        if (_due)
+        if (_hasTimedOut)
             Queue.TimeOut(this);
         if (_cancellation.IsCancellationRequested)
-            OnCancelled();
+            OnCanceled();
     }
 
     /// <summary>
     /// Completes the wait in the current queue. Runs on the thread that decided the outcome, so it must return quickly and must not run user code.
     /// </summary>
-    public abstract void End(LockAttempt attempt);
+    public abstract void Complete(LockAttempt attempt);
 
-    /// <inheritdoc cref="End"/>
+    /// <inheritdoc cref="Complete"/>
     public abstract void Fail(Exception failure);
 
     public void OnDue()
     {
-        var ranDetectionStep = TakeSearchStep();
-        if (ranDetectionStep && (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - Began < Wait))
+        var ranDetectionStep = TryRunDetectionStep();
+        if (ranDetectionStep && (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - StartedAt < Wait))
         {
-            Schedule(NextCall);
+            Schedule(NextDueAfter);
             return;
         }
 
         BeforeTimeout?.Invoke();
-        _due = true;
+        _hasTimedOut = true;
         Interlocked.MemoryBarrier();
         Queue.TimeOut(this);
     }
@@ -153,12 +153,12 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>Marks the wait as completed and stops its timeout.</summary>
     protected void Disarm()
     {
-        _ended = true;
+        _isCompleted = true;
         _queue?.Wheel.Cancel(this);
     }
 
     /// <summary>Marks the wait as timed out before it starts, so that the waiter tries each lock only once.</summary>
-    protected void MarkDue() => _due = true;
+    protected void MarkTimedOut() => _hasTimedOut = true;
 
     /// <summary>Removes the cancellation registration. Called by the waiting caller when it resumes.</summary>
     protected void Unregister() => _registration.Unregister();
@@ -170,14 +170,14 @@ internal abstract partial class Waiter : IScheduled
         return lease;
     }
 
-    private void Schedule(TimeSpan afterBeginning)
+    private void Schedule(TimeSpan afterStart)
     {
-        if (afterBeginning <= TimeSpan.Zero || _due)
+        if (afterStart <= TimeSpan.Zero || _hasTimedOut)
             return;
-        Queue.Wheel.Schedule(this, afterBeginning < LongestWait ? Began + afterBeginning : LongestWait);
-        if (_ended)
+        Queue.Wheel.Schedule(this, afterStart < MaxWait ? StartedAt + afterStart : MaxWait);
+        if (_isCompleted)
             Queue.Wheel.Cancel(this);
     }
 
-    private void OnCancelled() => Queue.Cancel(this, _cancellation);
+    private void OnCanceled() => Queue.Cancel(this, _cancellation);
 }

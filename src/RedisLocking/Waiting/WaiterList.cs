@@ -44,22 +44,22 @@ internal struct WaiterList
         return true;
     }
 
-    public readonly bool Any(Func<Waiter, bool> which)
+    public readonly bool Any(Func<Waiter, bool> predicate)
     {
         var waiter = First;
-        while (waiter is not null && !which(waiter))
+        while (waiter is not null && !predicate(waiter))
             waiter = waiter.Next;
         return waiter is not null;
     }
 
     /// <summary>Removes all matching waiters and returns them in order, or returns null if there are none.</summary>
-    public List<Waiter>? RemoveAll(Func<Waiter, bool> which)
+    public List<Waiter>? RemoveAll(Func<Waiter, bool> predicate)
     {
         List<Waiter>? removed = null;
         for (var waiter = First; waiter is not null;)
         {
             var next = waiter.Next;
-            if (which(waiter))
+            if (predicate(waiter))
             {
                 Remove(waiter);
                 (removed ??= []).Add(waiter);

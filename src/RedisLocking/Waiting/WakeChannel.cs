@@ -10,46 +10,46 @@ namespace RedisLocking.Waiting;
 /// example because it's on a server that is no longer the primary. The channel therefore subscribes again whenever a reply indicates that this
 /// process isn't subscribed.
 /// </summary>
-internal sealed class WakeChannel : WaitingIds
+internal sealed class WakeChannel : WaiterRegistry
 {
     // The messages of Waiting/places.lua, Waiting/alert.lua and Contention/minhold.lua.
-    private const string EchoMessage = "echo";
+    private const string ProbeMessage = "echo";
     private const string AlertMessage = "alert ";
-    private const string EndMessage = "ends";
+    private const string ExpirationMessage = "ends";
 
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly RedisConnection _connection;
     private readonly RedisChannel _channel;
-    private readonly Action<Grant> _onUnknown;
+    private readonly Action<HandoffMessage> _onUnexpectedHandoff;
     private readonly MonotonicClock _clock;
     private int _subscribing;
     private TimeSpan _subscribeAgainAt;
-    private TimeSpan _pause;
+    private TimeSpan _retryDelay;
 
     /// <summary>Initializes the channel, which subscribes as soon as the connection is open.</summary>
     /// <param name="connection">The connection.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="wheel">The timing wheel.</param>
     /// <param name="channel">The name of the channel.</param>
-    /// <param name="onUnknown">Called for a handoff that no caller in this process is waiting for. It must release the lock immediately.</param>
-    public WakeChannel(RedisConnection connection, MonotonicClock clock, TimingWheel wheel, string channel, Action<Grant> onUnknown)
+    /// <param name="onUnexpectedHandoff">Called for a handoff that no caller in this process is waiting for. It must release the lock immediately.</param>
+    public WakeChannel(RedisConnection connection, MonotonicClock clock, TimingWheel wheel, string channel, Action<HandoffMessage> onUnexpectedHandoff)
         : base(wheel)
     {
         _connection = connection;
         _clock = clock;
         _channel = new RedisChannel(channel, RedisChannel.PatternMode.Literal);
-        _onUnknown = onUnknown;
+        _onUnexpectedHandoff = onUnexpectedHandoff;
         _connection.WhenOpened(multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, OnMessage));
-        _connection.WhenChanged(Echo.Forget);
+        _connection.WhenChanged(Probe.Reset);
     }
 
-    public override void OnSubscribed() => _pause = TimeSpan.Zero;
+    public override void OnSubscribed() => _retryDelay = TimeSpan.Zero;
 
     public override void OnNotSubscribed()
     {
         // A Cluster node counts only its own subscribers. If messages arrive through another node, one attempt to resubscribe is enough.
-        if (_pause == TimeSpan.Zero || !Echo.IsHeard)
+        if (_retryDelay == TimeSpan.Zero || !Probe.IsDeliveryConfirmed)
             _ = ResubscribeAsync();
     }
 
@@ -64,9 +64,9 @@ internal sealed class WakeChannel : WaitingIds
         try
         {
             // The Redis user might not have permission for the channel, so back off exponentially.
-            var backoff = _pause == TimeSpan.Zero ? WaitTimes.AskEvery : _pause * 2;
-            _pause = backoff < LongestRetry ? backoff : LongestRetry;
-            _subscribeAgainAt = _clock.Now + _pause;
+            var backoff = _retryDelay == TimeSpan.Zero ? WaitTimes.PollInterval : _retryDelay * 2;
+            _retryDelay = backoff < MaxRetryDelay ? backoff : MaxRetryDelay;
+            _subscribeAgainAt = _clock.Now + _retryDelay;
 
             var multiplexer = await _connection.OpenAsync().ConfigureAwait(false);
             await multiplexer.UnsubscribeAsync(_channel).ConfigureAwait(false);
@@ -79,28 +79,28 @@ internal sealed class WakeChannel : WaitingIds
         finally
         {
             Volatile.Write(ref _subscribing, 0);
-            Echo.Forget();
+            Probe.Reset();
         }
     }
 
     private void OnMessage(RedisChannel channel, RedisValue message)
     {
         var text = (string?)message ?? "";
-        if (text == EchoMessage)
-            Echo.OnHeard();
+        if (text == ProbeMessage)
+            Probe.OnReceived();
         else if (text.StartsWith(AlertMessage, StringComparison.Ordinal))
             Alert(text[AlertMessage.Length..]);
         else if (TryParseExpiration(text, out var leaseId, out var remaining))
-            ExpectEnd(leaseId, remaining);
-        else if (Grant.TryParse(text, out var grant) && !TryGrant(grant))
-            _onUnknown(grant);
+            NotifyOfExpiration(leaseId, remaining);
+        else if (HandoffMessage.TryParse(text, out var handoff) && !TryDeliverHandoff(handoff))
+            _onUnexpectedHandoff(handoff);
     }
 
     private static bool TryParseExpiration(string text, out string leaseId, out TimeSpan remaining)
     {
         leaseId = "";
         remaining = default;
-        if (!text.StartsWith(EndMessage, StringComparison.Ordinal) || text.Split(' ') is not [_, var time, var id])
+        if (!text.StartsWith(ExpirationMessage, StringComparison.Ordinal) || text.Split(' ') is not [_, var time, var id])
             return false;
         if (!int.TryParse(time, CultureInfo.InvariantCulture, out var milliseconds))
             return false;

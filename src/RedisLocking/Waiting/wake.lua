@@ -7,7 +7,7 @@
 --          is_gone(counter, channels, id, score)   whether the waiter with this id and score was subscribed when it last asked, and is
 --                                                  not now. False in a Cluster, whose counters have a hash tag: each node counts its own
 --                                                  subscribers, and the slot may have moved since the last ask.
---          tell(channels, id, token, claim, lock)  publishes a grant, see Waiting/Grant.cs.
+--          tell(channels, id, token, claim, lock)  publishes a grant, see Waiting/HandoffMessage.cs.
 local function wake_channel(channels, id)
   return channels .. string.match(id, '([^/]+)/[^/]+$')
 end

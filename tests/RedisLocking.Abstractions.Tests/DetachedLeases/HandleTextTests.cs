@@ -19,7 +19,7 @@ public sealed class HandleTextTests
     [InlineData("r", "ada")]
     [InlineData("w", "user/7 é % ~")]
     [InlineData("s1000000", "\U0001F512")]
-    public void Read_WhatWasWritten_IsTheSame(string kind, string? owner)
+    public void Handle_round_trips_a_detached_grant(string kind, string? owner)
     {
         var grant = Grant with { Kind = kind, Owner = owner, Ttl = TimeSpan.FromTicks(12_345_678) };
 
@@ -31,7 +31,7 @@ public sealed class HandleTextTests
     }
 
     [Fact]
-    public void Read_LocksWithAndWithoutAMinHold_KeepTheirOwn()
+    public void Handle_preserves_the_MinHold_of_each_lock()
     {
         var handle = HandleText.Write([Grant, Grant with { MinHold = TimeSpan.FromMinutes(5) }]);
 
@@ -41,23 +41,23 @@ public sealed class HandleTextTests
     [Theory]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public void Read_OfAMinHoldThatNoLeaseHas_IsRefused(long ticks) =>
-        ShouldBeRefused(HandleText.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
+    public void Handle_with_an_invalid_MinHold_is_rejected(long ticks) =>
+        AssertRejected(HandleText.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
-    public void Write_WithoutAMinHold_IsWhatTheFirstReleasesWrite()
+    public void Handle_without_MinHold_matches_the_released_format()
     {
         HandleText.Write([Grant]).Value.ShouldBe("AQAwMTIzNDU2Nzg5YWJjZGVmgJiavASAgIGxhOmRAwtkb2N1bWVudDo0MgNhZGFfQQaw");
         Grant.LeaseId.ShouldBe("v1/~detached/0/ada/a5da3fe3e954e9c03f68bb95a778be06/1767225600000000");
     }
 
     [Fact]
-    public void LeaseId_WithAnotherMinHold_IsAnother() =>
+    public void LeaseId_depends_on_MinHold() =>
         new[] { Grant, Grant with { MinHold = TimeSpan.FromMinutes(1) }, Grant with { MinHold = TimeSpan.FromMinutes(2) } }.Select(grant => grant.LeaseId)
             .ShouldBeUnique();
 
     [Fact]
-    public void Read_AsManyLocksAsCanBeTakenTogether_AreReadInTheirOrder()
+    public void Handle_with_the_maximum_number_of_locks_preserves_their_order()
     {
         var grants = Enumerable.Range(0, ILockProvider.MaxLocks)
             .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = new string('é', 128) });
@@ -69,33 +69,33 @@ public sealed class HandleTextTests
     }
 
     [Fact]
-    public void Read_EveryBeginningOfAHandle_IsRefused()
+    public void Truncated_handle_is_rejected()
     {
         var text = HandleText.Write([Grant]).Value;
 
         for (var length = 1; length < text.Length; length++)
-            ShouldBeRefused(text[..length]);
+            AssertRejected(text[..length]);
     }
 
     [Fact]
-    public void Read_AnyOneCharacterReplaced_IsRefused()
+    public void Handle_with_any_altered_character_is_rejected()
     {
         var text = HandleText.Write([Grant]).Value;
 
         for (var index = 0; index < text.Length - 1; index++) // The last character can contain unused bits.
-            ShouldBeRefused(text[..index] + (text[index] == 'A' ? 'B' : 'A') + text[(index + 1)..]);
+            AssertRejected(text[..index] + (text[index] == 'A' ? 'B' : 'A') + text[(index + 1)..]);
     }
 
     [Theory]
     [InlineData(0, 3)] // Unsupported format version.
     [InlineData(1, 200)] // The lock type is longer than the handle.
     [InlineData(1, 1)] // Invalid lock type.
-    public void Read_MadeUpWithTheRightChecksum_IsRefused(int index, byte value)
+    public void Malformed_handle_with_a_valid_checksum_is_rejected(int index, byte value)
     {
         var bytes = Base64Url.DecodeFromChars(HandleText.Write([Grant]).Value)[..^ChecksumBytes];
         bytes[index] = value;
 
-        ShouldBeRefused(Sealed(bytes));
+        AssertRejected(EncodeWithChecksum(bytes));
     }
 
     [Theory]
@@ -106,25 +106,25 @@ public sealed class HandleTextTests
     [InlineData("s+1")]
     [InlineData("s 1")]
     [InlineData("rw")]
-    public void Read_OfAnUnknownKind_IsRefused(string kind) => ShouldBeRefused(HandleText.Write([Grant with { Kind = kind }]).Value);
+    public void Handle_with_an_unknown_lock_type_is_rejected(string kind) => AssertRejected(HandleText.Write([Grant with { Kind = kind }]).Value);
 
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public void Read_OfATtlThatNoLeaseHas_IsRefused(long ticks) => ShouldBeRefused(HandleText.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
+    public void Handle_with_an_invalid_TTL_is_rejected(long ticks) => AssertRejected(HandleText.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
-    public void Read_OfAnOwnerThatNoLeaseHas_IsRefused() => ShouldBeRefused(HandleText.Write([Grant with { Owner = new string('a', 129) }]).Value);
+    public void Handle_with_an_invalid_owner_is_rejected() => AssertRejected(HandleText.Write([Grant with { Owner = new string('a', 129) }]).Value);
 
     [Fact]
-    public void Read_OfNoLock_IsRefused() => ShouldBeRefused(HandleText.Write([]).Value);
+    public void Handle_without_locks_is_rejected() => AssertRejected(HandleText.Write([]).Value);
 
     [Fact]
-    public void Read_OfTooManyLocks_IsRefused() => ShouldBeRefused(HandleText.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
+    public void Handle_with_too_many_locks_is_rejected() => AssertRejected(HandleText.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
 
     [Fact]
-    public void LeaseId_AnythingAltered_IsAnother()
+    public void LeaseId_changes_when_any_field_of_the_grant_changes()
     {
         var secret = Grant.Secret.ToArray();
         secret[^1] ^= 1;
@@ -139,7 +139,7 @@ public sealed class HandleTextTests
     }
 
     [Fact]
-    public void LeaseId_OfADetachedLease_SaysWhatIsNoSecret()
+    public void LeaseId_of_a_detached_lease_exposes_its_metadata_but_not_its_secret()
     {
         var read = LeaseIdText.Read((Grant with { Kind = "s5" }).LeaseId);
 
@@ -148,12 +148,12 @@ public sealed class HandleTextTests
         Grant.LeaseId.ShouldNotContain(Convert.ToHexStringLower(Grant.Secret.Span));
     }
 
-    private static void ShouldBeRefused(string text)
+    private static void AssertRejected(string text)
     {
-        var refused = Should.Throw<ArgumentException>(() => HandleText.Read(new LeaseHandle(text)));
-        refused.ParamName.ShouldBe("handle");
-        refused.Message.ShouldContain("truncated or altered");
+        var exception = Should.Throw<ArgumentException>(() => HandleText.Read(new LeaseHandle(text)));
+        exception.ParamName.ShouldBe("handle");
+        exception.Message.ShouldContain("truncated or altered");
     }
 
-    private static string Sealed(byte[] payload) => Base64Url.EncodeToString([.. payload, .. SHA256.HashData(payload).AsSpan(0, ChecksumBytes)]);
+    private static string EncodeWithChecksum(byte[] payload) => Base64Url.EncodeToString([.. payload, .. SHA256.HashData(payload).AsSpan(0, ChecksumBytes)]);
 }

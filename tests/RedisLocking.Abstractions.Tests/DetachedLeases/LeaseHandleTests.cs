@@ -15,7 +15,7 @@ public sealed class LeaseHandleTests
     [InlineData("a/b")]
     [InlineData("é")]
     [InlineData("a\n")]
-    public void Constructor_TextThatIsNoHandle_IsRefusedAndNotRepeated(string text)
+    public void Malformed_handle_text_is_rejected(string text)
     {
         Should.Throw<ArgumentException>(() => new LeaseHandle(text)).ParamName.ShouldBe("value");
         LeaseHandle.TryParse(text, CultureInfo.InvariantCulture, out var handle).ShouldBeFalse();
@@ -24,37 +24,37 @@ public sealed class LeaseHandleTests
     }
 
     [Fact]
-    public void Constructor_LongerThanAHandleCanBe_IsRefused()
+    public void Handle_longer_than_MaxLength_is_rejected()
     {
         new LeaseHandle(new string('a', LeaseHandle.MaxLength)).Value.Length.ShouldBe(LeaseHandle.MaxLength);
         Should.Throw<ArgumentException>(() => new LeaseHandle(new string('a', LeaseHandle.MaxLength + 1))).Message.Length.ShouldBeLessThan(200);
     }
 
     [Fact]
-    public void Constructor_Null_IsRefused() => Should.Throw<ArgumentNullException>(() => new LeaseHandle(null!));
+    public void Null_handle_text_is_rejected() => Should.Throw<ArgumentNullException>(() => new LeaseHandle(null!));
 
     [Fact]
-    public void ToString_AnyHandle_DoesNotSayWhich()
+    public void ToString_does_not_reveal_the_handle()
     {
         new LeaseHandle("Secret-1_x").ToString().ShouldBe("LeaseHandle");
         $"{new LeaseHandle("Secret-1_x")}".ShouldBe("LeaseHandle");
     }
 
     [Fact]
-    public void Equals_TheSameText_IsTheSameHandle()
+    public void Handles_with_the_same_text_are_equal()
     {
-        var one = new LeaseHandle("abc");
+        var handle = new LeaseHandle("abc");
         var same = LeaseHandle.Parse("abc", null);
         var other = new LeaseHandle("abC");
 
-        one.ShouldBe(same);
-        one.GetHashCode().ShouldBe(same.GetHashCode());
-        (one == same, one != other, one == other).ShouldBe((true, true, false));
-        one.Equals((object)"abc").ShouldBeFalse();
+        handle.ShouldBe(same);
+        handle.GetHashCode().ShouldBe(same.GetHashCode());
+        (handle == same, handle != other, handle == other).ShouldBe((true, true, false));
+        handle.Equals((object)"abc").ShouldBeFalse();
     }
 
     [Fact]
-    public void Json_AHandle_IsAString()
+    public void Handle_is_serialized_as_a_JSON_string()
     {
         var json = JsonSerializer.Serialize(new Opened(new LeaseHandle("ab-_9")));
 
@@ -66,7 +66,7 @@ public sealed class LeaseHandleTests
     [InlineData("""{"Handle":"a b"}""")]
     [InlineData("""{"Handle":""}""")]
     [InlineData("""{"Handle":7}""")]
-    public void Json_WhatIsNoHandle_IsRefused(string json) => Should.Throw<JsonException>(() => JsonSerializer.Deserialize<Opened>(json));
+    public void Deserializing_an_invalid_handle_throws(string json) => Should.Throw<JsonException>(() => JsonSerializer.Deserialize<Opened>(json));
 
     private sealed record Opened(LeaseHandle Handle);
 }

@@ -6,13 +6,13 @@ namespace RedisLocking.Abstractions.Tests.Fencing;
 public sealed class FencingTokenJsonTests
 {
     [Fact]
-    public void Serialize_Token_IsANumber() => JsonSerializer.Serialize(new FencingToken(42)).ShouldBe("42");
+    public void Fencing_token_is_serialized_as_a_JSON_number() => JsonSerializer.Serialize(new FencingToken(42)).ShouldBe("42");
 
     [Theory]
     [InlineData(1)]
     [InlineData(1_700_000_000_000_000)]
     [InlineData(long.MaxValue)]
-    public void Deserialize_WhatWasSerialized_IsTheToken(long value)
+    public void Fencing_token_round_trips_through_JSON(long value)
     {
         var write = new Write(new FencingToken(value), "paid");
 
@@ -23,11 +23,11 @@ public sealed class FencingTokenJsonTests
     }
 
     [Fact]
-    public void Deserialize_DigitsInAString_IsTheToken() =>
+    public void Fencing_token_is_deserialized_from_a_string_of_digits() =>
         JsonSerializer.Deserialize<Write>("""{"Token":"42","State":"paid"}""").ShouldBe(new Write(new FencingToken(42), "paid"));
 
     [Fact]
-    public void Deserialize_NoToken_IsDefaultOrNull()
+    public void Missing_fencing_token_is_deserialized_as_default_or_null()
     {
         JsonSerializer.Deserialize<Write>("""{"State":"paid"}""").ShouldBe(new Write(default, "paid"));
         JsonSerializer.Deserialize<FencingToken?>("null").ShouldBeNull();
@@ -46,7 +46,7 @@ public sealed class FencingTokenJsonTests
     [InlineData("null")]
     [InlineData("{}")]
     [InlineData("[1]")]
-    public void Deserialize_AnythingElse_Throws(string json)
+    public void Deserializing_an_invalid_fencing_token_throws(string json)
     {
         Should.Throw<JsonException>(() => JsonSerializer.Deserialize<FencingToken>(json));
         Should.Throw<JsonException>(() => JsonSerializer.Deserialize<Write>($$"""{"Token":{{json}}}"""));

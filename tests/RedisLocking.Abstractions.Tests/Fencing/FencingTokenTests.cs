@@ -12,23 +12,23 @@ public sealed class FencingTokenTests
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(long.MinValue)]
-    public void Constructor_BelowOne_Throws(long value) =>
+    public void Fencing_token_below_1_is_rejected(long value) =>
         Should.Throw<ArgumentOutOfRangeException>(() => new FencingToken(value)).ParamName.ShouldBe("value");
 
     [Theory]
     [InlineData(1)]
     [InlineData(long.MaxValue)]
-    public void Value_IsWhatWasGranted(long value) => new FencingToken(value).Value.ShouldBe(value);
+    public void Fencing_token_returns_its_value(long value) => new FencingToken(value).Value.ShouldBe(value);
 
     [Fact]
-    public void Default_IsSmallerThanEveryGrantedToken()
+    public void Default_fencing_token_is_less_than_every_valid_token()
     {
         default(FencingToken).Value.ShouldBe(0);
         (default(FencingToken) < new FencingToken(1)).ShouldBeTrue();
     }
 
     [Fact]
-    public void Operators_OrderByGrant()
+    public void Operators_compare_fencing_tokens_by_value()
     {
         var sameAsEarlier = new FencingToken(Earlier.Value);
 
@@ -45,7 +45,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public void CompareTo_Tokens_OrdersByGrant()
+    public void CompareTo_orders_fencing_tokens_by_value()
     {
         Earlier.CompareTo(Later).ShouldBeNegative();
         Later.CompareTo(Earlier).ShouldBePositive();
@@ -54,7 +54,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public void CompareTo_Objects_OrdersTokensAndRefusesTheRest()
+    public void Nongeneric_CompareTo_orders_fencing_tokens_and_rejects_other_types()
     {
         IComparable token = Earlier;
 
@@ -67,7 +67,7 @@ public sealed class FencingTokenTests
     [InlineData("1", 1)]
     [InlineData("0042", 42)]
     [InlineData("9223372036854775807", long.MaxValue)]
-    public void Parse_Digits_IsTheToken(string text, long value)
+    public void Fencing_token_is_parsed_from_digits(string text, long value)
     {
         FencingToken.Parse(text).Value.ShouldBe(value);
         FencingToken.Parse(text.AsSpan(), CultureInfo.InvariantCulture).Value.ShouldBe(value);
@@ -90,7 +90,7 @@ public sealed class FencingTokenTests
     [InlineData("٣")]
     [InlineData("9223372036854775808")]
     [InlineData("token")]
-    public void Parse_AnythingElse_Throws(string text)
+    public void Parsing_an_invalid_fencing_token_fails(string text)
     {
         Should.Throw<FormatException>(() => FencingToken.Parse(text)).Message.ShouldContain("positive integer");
         FencingToken.TryParse(text, null, out var token).ShouldBeFalse();
@@ -98,14 +98,14 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public void Parse_Null_Throws()
+    public void Parsing_a_null_fencing_token_fails()
     {
         Should.Throw<ArgumentNullException>(() => FencingToken.Parse(null!));
         FencingToken.TryParse(null, null, out _).ShouldBeFalse();
     }
 
     [Fact]
-    public void ToString_AnyToken_IsItsDigitsAndReadsBack()
+    public void Fencing_token_is_formatted_as_digits_and_round_trips()
     {
         Earlier.ToString().ShouldBe("1700000000000000");
         $"{Earlier}".ShouldBe("1700000000000000");
@@ -114,7 +114,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public void TryFormat_TooSmallASpan_IsFalse()
+    public void TryFormat_returns_false_if_the_span_is_too_small_for_the_token()
     {
         var span = new char[16];
 

@@ -16,7 +16,7 @@ public sealed class LeaseIdsTests
     [InlineData("r", "ada")]
     [InlineData("s17", "user/7 + job?x=%41 é~")]
     [InlineData("w", "\U0001F512")]
-    public void Next_ReadAgain_SaysWhoAskedAndWhen(string kind, string? owner)
+    public void Lease_ID_contains_the_machine_process_owner_and_time(string kind, string? owner)
     {
         var read = LeaseIdText.Read(_ids.Next(kind, owner));
 
@@ -25,7 +25,7 @@ public sealed class LeaseIdsTests
     }
 
     [Fact]
-    public void Next_AtTheSameMoment_IsNeverTheSame()
+    public void Lease_IDs_created_at_the_same_time_are_unique()
     {
         var ids = Enumerable.Range(0, 1_000).Select(_ => _ids.Next()).ToList();
 
@@ -34,7 +34,7 @@ public sealed class LeaseIdsTests
     }
 
     [Fact]
-    public void NextAt_AnEarlierMoment_GoesOnFromTheLast()
+    public void Lease_ID_timestamp_increases_when_the_clock_goes_back()
     {
         var later = LeaseIdText.Read(_ids.NextAt(2_000)).Since!.Value;
 
@@ -49,7 +49,7 @@ public sealed class LeaseIdsTests
     [InlineData("v1/host/x/random/1")]
     [InlineData("v1/host/-7/random/1")]
     [InlineData("v1/host/7/a/b/random/1")]
-    public void Read_AnIdOfAnotherForm_SaysNothing(string id)
+    public void Lease_ID_in_an_unknown_format_yields_no_metadata(string id)
     {
         LeaseIdText.Read(id).ShouldBe(default);
         LeaseIdText.Read(id).IsDetached.ShouldBeFalse();
@@ -61,6 +61,6 @@ public sealed class LeaseIdsTests
     [InlineData("x7")]
     [InlineData("99999999999999999999999")]
     [InlineData("9223372036854775807")]
-    public void Read_ASequenceThatIsNoMoment_SaysTheRest(string sequence) =>
+    public void Lease_ID_with_an_invalid_timestamp_yields_the_other_metadata(string sequence) =>
         LeaseIdText.Read($"v1/host/7/ada/random/{sequence}").ShouldBe(new LeaseIdText("host", 7, "ada", null));
 }

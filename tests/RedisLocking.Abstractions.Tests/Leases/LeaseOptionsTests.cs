@@ -4,7 +4,7 @@ namespace RedisLocking.Abstractions.Tests.Leases;
 public sealed class LeaseOptionsTests
 {
     [Fact]
-    public void Defaults_AreTheProviders()
+    public void Default_lease_options_defer_to_the_provider()
     {
         var options = new LeaseOptions();
 
@@ -27,17 +27,17 @@ public sealed class LeaseOptionsTests
     [InlineData("-00:00:00.001")]
     public void Ttl_OutsideItsLimits_ThrowsWithTheNameAndTheLimits(string ttl)
     {
-        var refused = Should.Throw<ArgumentOutOfRangeException>(() => new LeaseOptions { Ttl = Parse(ttl) });
+        var exception = Should.Throw<ArgumentOutOfRangeException>(() => new LeaseOptions { Ttl = Parse(ttl) });
 
-        refused.ParamName.ShouldBe("Ttl");
-        refused.ActualValue.ShouldBe(Parse(ttl));
-        refused.Message.ShouldContain("Ttl must be between 100 ms and 24 h");
+        exception.ParamName.ShouldBe("Ttl");
+        exception.ActualValue.ShouldBe(Parse(ttl));
+        exception.Message.ShouldContain("Ttl must be between 100 ms and 24 h");
     }
 
     [Theory]
     [InlineData("00:00:00.1")]
     [InlineData("365.00:00:00")]
-    public void MaxHold_From100MillisecondsOn_IsAccepted(string maxHold) => new LeaseOptions { MaxHold = Parse(maxHold) }.MaxHold.ShouldBe(Parse(maxHold));
+    public void MaxHold_AtLeast100Milliseconds_IsAccepted(string maxHold) => new LeaseOptions { MaxHold = Parse(maxHold) }.MaxHold.ShouldBe(Parse(maxHold));
 
     [Theory]
     [InlineData("00:00:00.0999999")]
@@ -45,14 +45,14 @@ public sealed class LeaseOptionsTests
     [InlineData("-00:00:00.001")]
     public void MaxHold_Below100Milliseconds_ThrowsWithTheNameAndTheLimit(string maxHold)
     {
-        var refused = Should.Throw<ArgumentOutOfRangeException>(() => new LeaseOptions { MaxHold = Parse(maxHold) });
+        var exception = Should.Throw<ArgumentOutOfRangeException>(() => new LeaseOptions { MaxHold = Parse(maxHold) });
 
-        refused.ParamName.ShouldBe("MaxHold");
-        refused.Message.ShouldContain("MaxHold must be at least 100 ms");
+        exception.ParamName.ShouldBe("MaxHold");
+        exception.Message.ShouldContain("MaxHold must be at least 100 ms");
     }
 
     [Fact]
-    public void With_AnOptionOutOfRange_Throws()
+    public void With_expression_validates_lease_options()
     {
         var options = new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) };
 

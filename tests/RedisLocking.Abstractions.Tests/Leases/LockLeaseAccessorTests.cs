@@ -10,14 +10,14 @@ public sealed class LockLeaseAccessorTests
     private readonly ILockLease _inner = Lease("stock:7");
 
     [Fact]
-    public void Lease_NothingEntered_IsNull()
+    public void Accessor_has_no_lease_outside_a_scope()
     {
         _accessor.Lease.ShouldBeNull();
         _accessor.Find("order:1").ShouldBeNull();
     }
 
     [Fact]
-    public async Task Lease_InWhatAHandlerCalls_IsTheInnermost()
+    public async Task Accessor_returns_the_innermost_lease_in_nested_calls()
     {
         using (_accessor.Enter(_outer))
         {
@@ -30,7 +30,7 @@ public sealed class LockLeaseAccessorTests
     }
 
     [Fact]
-    public void Find_AnyLeaseOfTheFlow_IsFoundByItsName()
+    public void Find_returns_any_lease_of_the_async_flow_by_name()
     {
         using var outer = _accessor.Enter(_outer);
         using var inner = _accessor.Enter(_inner);
@@ -41,7 +41,7 @@ public sealed class LockLeaseAccessorTests
     }
 
     [Fact]
-    public void Find_LeaseOfSeveralLocks_GivesEachLocksOwn()
+    public void Find_returns_the_individual_lease_for_each_part_of_a_joint_lease()
     {
         var joint = Lease("order:1");
         using var entered = _accessor.Enter(joint, _outer, _inner);
@@ -52,7 +52,7 @@ public sealed class LockLeaseAccessorTests
     }
 
     [Fact]
-    public async Task Lease_InFlowsBesideEachOther_IsEachOnesOwn()
+    public async Task Concurrent_async_flows_have_separate_leases()
     {
         var bothEntered = new Barrier(2);
 
@@ -67,28 +67,28 @@ public sealed class LockLeaseAccessorTests
     }
 
     [Fact]
-    public async Task Lease_InWorkThatOutlivesItsHandler_IsTheOneAroundIt()
+    public async Task Work_that_outlives_a_scope_sees_the_enclosing_lease()
     {
-        var handlerEnded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task<(ILockLease?, ILockLease?)> leftBehind;
+        var handlerCompleted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<(ILockLease?, ILockLease?)> backgroundWork;
         using (_accessor.Enter(_outer))
         {
             using (_accessor.Enter(_inner))
-                leftBehind = LookLaterAsync();
-            handlerEnded.SetResult();
-            (await leftBehind).ShouldBe((_outer, null));
+                backgroundWork = ReadLaterAsync();
+            handlerCompleted.SetResult();
+            (await backgroundWork).ShouldBe((_outer, null));
         }
 
-        async Task<(ILockLease?, ILockLease?)> LookLaterAsync()
+        async Task<(ILockLease?, ILockLease?)> ReadLaterAsync()
         {
             _accessor.Lease.ShouldBeSameAs(_inner);
-            await handlerEnded.Task;
+            await handlerCompleted.Task;
             return (_accessor.Lease, _accessor.Find("stock:7"));
         }
     }
 
     [Fact]
-    public async Task Enter_InAnAsyncMethod_IsNotSeenByItsCaller()
+    public async Task Scope_entered_in_an_async_method_is_not_visible_to_its_caller()
     {
         await EnterAndForgetAsync();
 
@@ -104,7 +104,7 @@ public sealed class LockLeaseAccessorTests
 
     // Two adapters might each create an accessor, but they share the same async flow.
     [Fact]
-    public void Lease_ThroughAnotherInstance_IsTheSame()
+    public void All_accessor_instances_return_the_same_lease()
     {
         using var entered = _accessor.Enter(_outer);
 
@@ -112,7 +112,7 @@ public sealed class LockLeaseAccessorTests
     }
 
     [Fact]
-    public void Dispose_Again_ChangesNothing()
+    public void Disposing_a_scope_twice_has_no_effect()
     {
         using var outer = _accessor.Enter(_outer);
         var inner = _accessor.Enter(_inner);

@@ -6,7 +6,7 @@ public sealed class LockExceptionTests
     private static readonly LockName Name = "order:42";
 
     [Fact]
-    public void Conflict_WithoutAWait_NamesTheLockOnly()
+    public void Conflict_message_without_a_wait_contains_only_the_lock_name()
     {
         var conflict = new LockConflictException(Name, TimeSpan.Zero);
 
@@ -16,7 +16,7 @@ public sealed class LockExceptionTests
     }
 
     [Fact]
-    public void Conflict_AfterAWait_SaysHowLongItWas()
+    public void Conflict_message_after_a_wait_includes_the_duration()
     {
         var conflict = new LockConflictException(Name, TimeSpan.FromMilliseconds(1500), TimeSpan.FromSeconds(1));
 
@@ -25,11 +25,11 @@ public sealed class LockExceptionTests
     }
 
     [Fact]
-    public void Conflict_OfAHostileName_PrintsNoControlCharacter() =>
+    public void Conflict_message_escapes_control_characters_in_the_lock_name() =>
         new LockConflictException("a\nb", TimeSpan.Zero).Message.ShouldBe("Lock 'a\\u000Ab' is held by another caller.");
 
     [Fact]
-    public void Unavailable_KeepsMessageAndCause()
+    public void LockUnavailableException_preserves_its_message_and_inner_exception()
     {
         var cause = new TimeoutException();
 
@@ -41,7 +41,7 @@ public sealed class LockExceptionTests
     }
 
     [Fact]
-    public void Lost_KeepsMessageAndCause()
+    public void LockLostException_preserves_its_message_and_inner_exception()
     {
         var cause = new OperationCanceledException();
 
@@ -53,7 +53,7 @@ public sealed class LockExceptionTests
     }
 
     [Fact]
-    public void Constructors_WithoutAName_Throw()
+    public void Lock_exceptions_require_a_lock_name()
     {
         Should.Throw<ArgumentNullException>(() => new LockConflictException(null!, TimeSpan.Zero)).ParamName.ShouldBe("name");
         Should.Throw<ArgumentNullException>(() => new LockUnavailableException(null!, "")).ParamName.ShouldBe("name");

@@ -28,7 +28,7 @@ public sealed class RunAsyncTests : IDisposable
     public void Dispose() => _lost.Dispose();
 
     [Fact]
-    public async Task TryAcquireAsync_WithoutAWait_AsksOnce()
+    public async Task TryAcquireAsync_WithoutWait_MakesOneAttempt()
     {
         using var caller = new CancellationTokenSource();
 
@@ -38,7 +38,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_WithoutAWait_AsksOnceAndHandsTheLeaseOver()
+    public async Task RunAsync_WithoutWait_MakesOneAttemptAndPassesLeaseToBody()
     {
         using var caller = new CancellationTokenSource();
         ILockLease? given = null;
@@ -50,7 +50,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_WithAWait_WaitsThatLong()
+    public async Task RunAsync_WithWait_UsesThatWait()
     {
         await _lock.RunAsync(TimeSpan.FromSeconds(5), (_, _) => Task.CompletedTask);
 
@@ -58,7 +58,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_BodyEnds_LooksAtTheClockThenReleasesThenDisposes()
+    public async Task RunAsync_BodyCompletes_ChecksLeaseThenReleasesAndDisposes()
     {
         await _lock.RunAsync((_, _) => Task.CompletedTask);
 
@@ -96,7 +96,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_BodyThrowsAfterTheLoss_TheBodysOwnExceptionPassesThrough()
+    public async Task RunAsync_BodyThrowsAfterLoss_PropagatesBodyException()
     {
         await Should.ThrowAsync<InvalidOperationException>(() => _lock.RunAsync(async (_, _) =>
         {
@@ -123,7 +123,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_CallerCancels_CancelsTheBodyAndIsNoLoss()
+    public async Task RunAsync_CallerCancels_CancelsBodyWithoutReportingLoss()
     {
         using var caller = new CancellationTokenSource();
 
@@ -139,11 +139,11 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_BodyCancelsItselfWithoutALoss_ItsCancellationPassesThrough() =>
+    public async Task RunAsync_BodyCancelsWithoutLoss_PropagatesCancellation() =>
         await Should.ThrowAsync<OperationCanceledException>(() => _lock.RunAsync((_, _) => throw new OperationCanceledException()));
 
     [Fact]
-    public async Task RunAsync_LeaseIsOverByTheClock_ThrowsLostAndDoesNotTrustTheRelease()
+    public async Task RunAsync_LeaseExpired_ThrowsLockLostWithoutCallingRelease()
     {
         _lease.When(lease => lease.ThrowIfLost()).Throw(new LockLostException(Name, "late"));
 
@@ -154,7 +154,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_ReleaseFindsNoLockOfOurs_ThrowsLost()
+    public async Task RunAsync_ReleaseReturnsFalse_ThrowsLockLost()
     {
         _lease.ReleaseAsync().Returns(new ValueTask<bool>(false));
 
@@ -165,7 +165,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_ReleaseUnavailable_IsNoError()
+    public async Task RunAsync_ReleaseUnavailable_DoesNotThrow()
     {
         _lease.ReleaseAsync().Returns(ValueTask.FromException<bool>(new LockUnavailableException(Name, "down")));
 
@@ -175,7 +175,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task TryRunAsync_Granted_RunsTheBodyAndIsTrue()
+    public async Task TryRunAsync_Acquired_RunsBodyAndReturnsTrue()
     {
         var ran = false;
 
@@ -187,7 +187,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task TryRunAsync_Held_IsFalseAndTheBodyDoesNotRun()
+    public async Task TryRunAsync_LockBusy_ReturnsFalseWithoutRunningBody()
     {
         _lock.TryAcquireAsync(default, default).ReturnsForAnyArgs(default(ValueTask<ILockLease?>));
 
@@ -195,7 +195,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task TryRunAsync_ReleaseFindsNoLockOfOurs_ThrowsLost()
+    public async Task TryRunAsync_ReleaseReturnsFalse_ThrowsLockLost()
     {
         _lease.ReleaseAsync().Returns(new ValueTask<bool>(false));
 
@@ -203,7 +203,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task EveryShortForm_NullArgument_NamesIt()
+    public async Task ExtensionMethods_NullArgument_ThrowWithParameterName()
     {
         IDistributedLock none = null!;
         Func<ILockLease, CancellationToken, Task> body = (_, _) => Task.CompletedTask;

@@ -27,7 +27,7 @@ public sealed class JointLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Lost_AnyPartLost_IsCancelled()
+    public async Task Joint_lease_is_lost_when_any_part_is_lost()
     {
         var lost = _joint.Lost;
         lost.IsCancellationRequested.ShouldBeFalse();
@@ -39,7 +39,7 @@ public sealed class JointLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Lost_PartLostBeforeAnybodyAsked_IsCancelled()
+    public async Task Joint_lease_is_lost_if_a_part_was_lost_before_Lost_is_first_read()
     {
         await _lostA.CancelAsync();
 
@@ -59,7 +59,7 @@ public sealed class JointLeaseTests : IDisposable
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]
     [InlineData(false, true, false)]
-    public async Task Release_Parts_IsTrueWhenAllWereOurs(bool a, bool b, bool all)
+    public async Task Joint_release_returns_true_only_if_all_parts_were_still_held(bool a, bool b, bool all)
     {
         _a.ReleaseAsync().Returns(a);
         _b.ReleaseAsync().Returns(b);
@@ -68,7 +68,7 @@ public sealed class JointLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Release_OnePartUnanswered_ReleasesTheOtherAndSaysSo()
+    public async Task Joint_release_releases_the_other_parts_and_throws_if_one_is_unavailable()
     {
         _b.ReleaseAsync().ThrowsAsync(new LockUnavailableException("b", "down"));
 
@@ -78,7 +78,7 @@ public sealed class JointLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Dispose_PartUnanswered_DoesNotThrow()
+    public async Task Joint_lease_disposal_does_not_throw_if_a_part_is_unavailable()
     {
         _a.ReleaseAsync().ThrowsAsync(new LockUnavailableException("a", "down"));
 
@@ -88,7 +88,7 @@ public sealed class JointLeaseTests : IDisposable
     }
 
     [Fact]
-    public void Parts_SeenAsAnyLease_AreThoseInTheirOrder() => ((ILockLease)_joint).Parts.ShouldBe([_a, _b]);
+    public void Joint_lease_exposes_its_parts_in_order() => ((ILockLease)_joint).Parts.ShouldBe([_a, _b]);
 
     private static ILockLease Lease(LockName name, CancellationToken lost)
     {

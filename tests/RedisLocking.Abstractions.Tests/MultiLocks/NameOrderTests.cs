@@ -11,7 +11,7 @@ public sealed class NameOrderTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Compare_RandomNames_IsTheOrderOfTheirBytes(int seed)
+    public void Lock_names_are_ordered_by_their_UTF8_bytes(int seed)
     {
         var random = new Random(seed);
         for (var round = 0; round < 20_000; round++)

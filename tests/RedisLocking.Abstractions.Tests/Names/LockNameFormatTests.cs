@@ -23,10 +23,10 @@ public sealed class LockNameFormatTests
         LockName.Format($"a:{value}").Value.ShouldBe("a:" + escaped);
 
     [Fact]
-    public void Format_LiteralParts_AreTakenAsTheyAre() => LockName.Format($"{{%}}:/{1}?{2}").Value.ShouldBe("{%}:/1?2");
+    public void Format_LiteralParts_AreNotEscaped() => LockName.Format($"{{%}}:/{1}?{2}").Value.ShouldBe("{%}:/1?2");
 
     [Fact]
-    public void Format_SeparatorsInValues_KeepTwoNames()
+    public void Format_SeparatorsInValues_ProduceDistinctNames()
     {
         var first = LockName.Format($"{"x:y"}:{"z"}");
         var second = LockName.Format($"{"x"}:{"y:z"}");
@@ -61,7 +61,7 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_NullValue_ThrowsWithWhatStandsBeforeIt()
+    public void Format_NullValue_ThrowsWithPrecedingText()
     {
         string? missing = null;
 
@@ -83,7 +83,7 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_NothingAtAll_ThrowsAsAnEmptyName()
+    public void Format_EmptyResult_Throws()
     {
         Should.Throw<ArgumentException>(() => LockName.Format($"")).Message.ShouldContain("must not be empty");
         Should.Throw<ArgumentException>(() => LockName.Format($"{""}")).Message.ShouldContain("must not be empty");
@@ -99,17 +99,17 @@ public sealed class LockNameFormatTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(20_250_601)]
-    public void Format_RandomValues_NeverMakeTheSameNameTwice(int seed)
+    public void Format_DifferentValues_NeverProduceSameName(int seed)
     {
         var random = new Random(seed);
-        var made = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
+        var valuesByName = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
         for (var round = 0; round < 20_000; round++)
         {
             var values = (Value(), Value(), Value());
             var name = LockName.Format($"n:{values.Item1}:{values.Item2}, {values.Item3}/end").Value;
 
-            if (!made.TryAdd(name, values))
-                made[name].ShouldBe(values, $"Two lists of values made '{name}'.");
+            if (!valuesByName.TryAdd(name, values))
+                valuesByName[name].ShouldBe(values, $"Two lists of values made '{name}'.");
             name.AsSpan().IndexOfAny('{', '}').ShouldBe(-1);
         }
 

@@ -11,7 +11,7 @@ public sealed class LockNameTests
     [InlineData("\0\r\n")]
     [InlineData("🔒")]
     [InlineData("e\u0301")]
-    public void Value_AnyText_IsKeptAsItIs(string text) => new LockName(text).Value.ShouldBe(text);
+    public void Lock_name_preserves_its_text(string text) => new LockName(text).Value.ShouldBe(text);
 
     [Fact]
     public void Constructor_Null_Throws() => Should.Throw<ArgumentNullException>(() => new LockName(null!)).ParamName.ShouldBe("value");
@@ -41,28 +41,28 @@ public sealed class LockNameTests
     {
         var text = string.Concat(Enumerable.Repeat(character, count));
 
-        var refused = Should.Throw<ArgumentException>(() => new LockName(text));
+        var exception = Should.Throw<ArgumentException>(() => new LockName(text));
 
-        refused.ParamName.ShouldBe("value");
-        refused.Message.ShouldContain($"1 to 1,024 bytes of UTF-8; this one has {bytes}");
-        refused.Message.Length.ShouldBeLessThan(300);
+        exception.ParamName.ShouldBe("value");
+        exception.Message.ShouldContain($"1 to 1,024 bytes of UTF-8; this one has {bytes}");
+        exception.Message.Length.ShouldBeLessThan(300);
     }
 
     [Theory]
     [InlineData('\uD83D', "", 0)]
     [InlineData('\uDD12', "", 0)]
     [InlineData('\uD83D', "ab", 2)]
-    public void Constructor_HalfOfASurrogatePair_ThrowsWithItsPlace(char half, string before, int index) =>
+    public void Constructor_UnpairedSurrogate_ThrowsWithIndex(char half, string before, int index) =>
         Should.Throw<ArgumentException>(() => new LockName(before + half)).Message.ShouldContain($"unpaired surrogate at index {index}");
 
     [Fact]
-    public void Constructor_TooLongAndHostile_PrintsNoControlCharacter()
+    public void Constructor_TooLongWithControlCharacters_EscapesThemInMessage()
     {
-        var refused = Should.Throw<ArgumentException>(() => new LockName(new string('\n', 2000)));
+        var exception = Should.Throw<ArgumentException>(() => new LockName(new string('\n', 2000)));
 
-        refused.Message.ShouldNotContain("\n\n");
-        refused.Message.ShouldContain("\\u000A");
-        refused.Message.ShouldContain("…");
+        exception.Message.ShouldNotContain("\n\n");
+        exception.Message.ShouldContain("\\u000A");
+        exception.Message.ShouldContain("…");
     }
 
     [Fact]
@@ -84,14 +84,14 @@ public sealed class LockNameTests
     [InlineData("é", "e\u0301")]
     [InlineData("ß", "ss")]
     [InlineData("a", "a\0")]
-    public void Equals_TextThatOnlyLooksAlike_IsNot(string left, string right)
+    public void Lock_names_that_only_look_alike_are_not_equal(string left, string right)
     {
         (new LockName(left) == new LockName(right)).ShouldBeFalse();
         (new LockName(left) != new LockName(right)).ShouldBeTrue();
     }
 
     [Fact]
-    public void Equals_Null_IsNotAName()
+    public void Lock_name_is_not_equal_to_null_or_a_string()
     {
         LockName? none = null;
 
@@ -112,7 +112,7 @@ public sealed class LockNameTests
     [InlineData("a\u2028b\u2029", "a\\u2028b\\u2029")]
     [InlineData("\u202Egnp.exe", "\\u202Egnp.exe")]
     [InlineData("\u2066x\u2069", "\\u2066x\\u2069")]
-    public void ToString_WhatCannotBePrintedSafely_IsEscaped(string text, string printed)
+    public void ToString_UnsafeCharacters_AreEscaped(string text, string printed)
     {
         new LockName(text).ToString().ShouldBe(printed);
         new LockName(text).Value.ShouldBe(text);

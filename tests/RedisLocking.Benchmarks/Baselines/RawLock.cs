@@ -15,7 +15,7 @@ internal sealed class RawLock
     private const string CompareAndExpire = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('PEXPIRE', KEYS[1], ARGV[2]) end return 0";
 
     // The simplest script whose fencing token still increases after the server loses the last token.
-    private const string TakeWithToken = """
+    private const string AcquireWithToken = """
         if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 0 end
         local time = redis.call('TIME')
         local token = string.format('%.0f', math.max((redis.call('GET', KEYS[2]) or 0) + 1, time[1] * 1000000 + time[2]))
@@ -24,16 +24,16 @@ internal sealed class RawLock
         """;
 
     private readonly IDatabase _database;
-    private readonly byte[] _takeWithToken;
+    private readonly byte[] _acquireWithToken;
     private readonly byte[] _release;
     private readonly byte[] _renew;
     private readonly long _firstId = Random.Shared.NextInt64(1L << 20) << 40;
     private long _sequence;
 
-    private RawLock(IDatabase database, byte[] takeWithToken, byte[] release, byte[] renew)
+    private RawLock(IDatabase database, byte[] acquireWithToken, byte[] release, byte[] renew)
     {
         _database = database;
-        _takeWithToken = takeWithToken;
+        _acquireWithToken = acquireWithToken;
         _release = release;
         _renew = renew;
     }
@@ -43,18 +43,18 @@ internal sealed class RawLock
         var server = redis.Connection.GetServer(redis.Connection.GetEndPoints()[0]);
         return new RawLock(
             redis.Database,
-            await server.ScriptLoadAsync(TakeWithToken),
+            await server.ScriptLoadAsync(AcquireWithToken),
             await server.ScriptLoadAsync(CompareAndDelete),
             await server.ScriptLoadAsync(CompareAndExpire));
     }
 
     public RedisValue NextId() => _firstId + Interlocked.Increment(ref _sequence);
 
-    public Task<bool> TakeAsync(RedisKey key, RedisValue id) => _database.StringSetAsync(key, id, Ttl, When.NotExists);
+    public Task<bool> TryAcquireAsync(RedisKey key, RedisValue id) => _database.StringSetAsync(key, id, Ttl, When.NotExists);
 
     /// <summary>Acquires the lock and a fencing token in one script. Returns 0 if the lock is held.</summary>
-    public async Task<long> TakeWithTokenAsync(RedisKey key, RedisKey lastToken, RedisValue id) =>
-        (long)await _database.ScriptEvaluateAsync(_takeWithToken, [key, lastToken], [id, (long)Ttl.TotalMilliseconds]);
+    public async Task<long> TryAcquireWithTokenAsync(RedisKey key, RedisKey lastToken, RedisValue id) =>
+        (long)await _database.ScriptEvaluateAsync(_acquireWithToken, [key, lastToken], [id, (long)Ttl.TotalMilliseconds]);
 
     public async Task<bool> RenewAsync(RedisKey key, RedisValue id) =>
         (long)await _database.ScriptEvaluateAsync(_renew, [key], [id, (long)Ttl.TotalMilliseconds]) == 1;

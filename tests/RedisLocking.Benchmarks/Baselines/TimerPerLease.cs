@@ -23,10 +23,10 @@ internal sealed class TimerPerLease : IAsyncDisposable
     /// <summary>Gets whether a renewal found that the lock was lost.</summary>
     public bool IsLost { get; private set; }
 
-    public static async Task<TimerPerLease> TakeAsync(RawLock raw, RedisKey key, TimeProvider time)
+    public static async Task<TimerPerLease> AcquireAsync(RawLock raw, RedisKey key, TimeProvider time)
     {
         var id = raw.NextId();
-        return await raw.TakeAsync(key, id)
+        return await raw.TryAcquireAsync(key, id)
             ? new TimerPerLease(raw, key, id, time)
             : throw new InvalidOperationException($"The benchmark key {key} is already locked.");
     }

@@ -13,8 +13,8 @@ internal static class CommandLineParser
 
         Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO… [options]
 
-          {All,-12}{Duration(scenarios.Sum(scenario => scenario.Takes.TotalSeconds))}  everything below
-        {string.Join(Environment.NewLine, scenarios.Select(scenario => $"  {scenario.Name,-12}{Duration(scenario.Takes.TotalSeconds)}  {scenario.Summary}"))}
+          {All,-12}{FormatDuration(scenarios.Sum(scenario => scenario.EstimatedDuration.TotalSeconds))}  everything below
+        {string.Join(Environment.NewLine, scenarios.Select(scenario => $"  {scenario.Name,-12}{FormatDuration(scenario.EstimatedDuration.TotalSeconds)}  {scenario.Summary}"))}
 
           --redis HOST:PORT  use this standalone Redis, under keys of this run (default: the redis-server of the PATH, started privately)
           --rounds N         number of rounds for each participant          (1 to 100, default 4)
@@ -31,16 +31,16 @@ internal static class CommandLineParser
     public static BenchmarkOptions Parse(IReadOnlyList<string> arguments, IReadOnlyCollection<string> scenarios)
     {
         var options = new BenchmarkOptions { Help = arguments.Count == 0 };
-        var rest = new Queue<string>(arguments);
-        while (rest.TryDequeue(out var argument))
+        var remaining = new Queue<string>(arguments);
+        while (remaining.TryDequeue(out var argument))
         {
             options = argument switch
             {
-                "--redis" => options with { Redis = Endpoint(argument, rest) },
-                "--rounds" => options with { Rounds = Number(argument, Value(argument, rest), 100) },
-                "--workers" => options with { Workers = [.. Value(argument, rest).Split(',').Select(n => Number(argument, n, 4096))] },
+                "--redis" => options with { Redis = ReadEndpoint(argument, remaining) },
+                "--rounds" => options with { Rounds = ParseNumber(argument, ReadValue(argument, remaining), 100) },
+                "--workers" => options with { Workers = [.. ReadValue(argument, remaining).Split(',').Select(n => ParseNumber(argument, n, 4096))] },
                 "--quick" => options with { Quick = true },
-                "--page" => options with { Page = Value(argument, rest) },
+                "--page" => options with { Page = ReadValue(argument, remaining) },
                 "--json" => options with { Json = true },
                 "--help" or "-h" or "-?" => options with { Help = true },
                 All => options with { Scenarios = [.. scenarios] },
@@ -54,16 +54,16 @@ internal static class CommandLineParser
         return options;
     }
 
-    private static string Duration(double seconds) => seconds < 100 ? $"{seconds,3:N0} s  " : $"{seconds / 60,3:N0} min";
+    private static string FormatDuration(double seconds) => seconds < 100 ? $"{seconds,3:N0} s  " : $"{seconds / 60,3:N0} min";
 
-    private static int Number(string option, string text, int max) =>
+    private static int ParseNumber(string option, string text, int max) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max
             ? number
             : throw new UsageException($"{option} takes whole numbers from 1 to {max}, not '{text}'.");
 
-    private static string Endpoint(string option, Queue<string> rest)
+    private static string ReadEndpoint(string option, Queue<string> remaining)
     {
-        var text = Value(option, rest);
+        var text = ReadValue(option, remaining);
         var colon = text.LastIndexOf(':');
         var isEndpoint = colon > 0
             && !text.AsSpan().ContainsAny(", =")
@@ -72,8 +72,8 @@ internal static class CommandLineParser
         return isEndpoint ? text : throw new UsageException($"{option} must be HOST:PORT, as in 127.0.0.1:6379, not '{text}'.");
     }
 
-    private static string Value(string option, Queue<string> rest) =>
-        rest.TryDequeue(out var value) && !value.StartsWith("--", StringComparison.Ordinal)
+    private static string ReadValue(string option, Queue<string> remaining) =>
+        remaining.TryDequeue(out var value) && !value.StartsWith("--", StringComparison.Ordinal)
             ? value
             : throw new UsageException($"{option} needs a value.");
 }

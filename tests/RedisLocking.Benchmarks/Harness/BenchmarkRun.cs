@@ -62,7 +62,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         if (_shared is null)
             return _shared = await StartWorkersAsync(SharedProcesses, endpoint);
 
-        await _shared.AskAllAsync<DoneReply>(_ => new ConnectRequest(endpoint, KeyPrefix));
+        await _shared.SendToAllAsync<DoneReply>(_ => new ConnectRequest(endpoint, KeyPrefix));
         return _shared;
     }
 
@@ -70,7 +70,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     public async Task<TimeSpan> ReadCompilationTimeAsync()
     {
         var replies = await Task.WhenAll(
-            _pools.Where(pool => !pool.IsDisposed).Select(pool => pool.AskAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
+            _pools.Where(pool => !pool.IsDisposed).Select(pool => pool.SendToAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
         return JitInfo.GetCompilationTime() + TimeSpan.FromSeconds(replies.SelectMany(pool => pool).Sum(reply => reply.Value));
     }
 

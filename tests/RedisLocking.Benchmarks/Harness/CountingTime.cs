@@ -3,22 +3,22 @@ namespace RedisLocking.Benchmarks.Harness;
 /// <summary>Provides the system time and counts the timers that are created.</summary>
 internal sealed class CountingTime : TimeProvider
 {
-    private long _created, _alive, _mostAlive;
+    private long _created, _active, _peakActive;
 
     /// <summary>Gets the total number of timers created.</summary>
     public long Created => Interlocked.Read(ref _created);
 
-    /// <summary>Gets the peak number of undisposed timers since the last call to <see cref="ForgetMost"/>.</summary>
-    public long MostAlive => Interlocked.Read(ref _mostAlive);
+    /// <summary>Gets the peak number of undisposed timers since the last call to <see cref="ResetPeak"/>.</summary>
+    public long PeakActive => Interlocked.Read(ref _peakActive);
 
-    public void ForgetMost() => Interlocked.Exchange(ref _mostAlive, Interlocked.Read(ref _alive));
+    public void ResetPeak() => Interlocked.Exchange(ref _peakActive, Interlocked.Read(ref _active));
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         Interlocked.Increment(ref _created);
-        var alive = Interlocked.Increment(ref _alive);
-        for (var most = MostAlive; alive > most; most = MostAlive)
-            Interlocked.CompareExchange(ref _mostAlive, alive, most);
+        var active = Interlocked.Increment(ref _active);
+        for (var peak = PeakActive; active > peak; peak = PeakActive)
+            Interlocked.CompareExchange(ref _peakActive, active, peak);
         return new CountedTimer(this, base.CreateTimer(callback, state, dueTime, period));
     }
 
@@ -32,7 +32,7 @@ internal sealed class CountingTime : TimeProvider
         {
             timer.Dispose();
             if (Interlocked.Exchange(ref _disposed, 1) == 0)
-                Interlocked.Decrement(ref time._alive);
+                Interlocked.Decrement(ref time._active);
         }
 
         public ValueTask DisposeAsync()

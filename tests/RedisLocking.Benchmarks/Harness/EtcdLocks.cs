@@ -23,7 +23,7 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
         }
 
         await PostAsync(connection, "/v3/lock/lock", $$"""{"name":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(name))}}","lease":{{lease}}}""");
-        await PostAsync(connection, "/v3/lock/unlock", $$"""{"key":"{{ReadKey(connection.LastAnswer)}}"}""");
+        await PostAsync(connection, "/v3/lock/unlock", $$"""{"key":"{{ReadKey(connection.LastResponse)}}"}""");
     }
 
     public void Dispose()
@@ -38,13 +38,13 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
             throw new InvalidOperationException($"etcd returned {status} for {path}.");
     }
 
-    private static string ReadKey(ReadOnlySpan<byte> answer)
+    private static string ReadKey(ReadOnlySpan<byte> response)
     {
         var field = "\"key\":\""u8;
-        var at = answer.IndexOf(field);
-        if (at < 0)
+        var index = response.IndexOf(field);
+        if (index < 0)
             throw new InvalidDataException("etcd granted a lock without a key.");
-        var value = answer[(at + field.Length)..];
+        var value = response[(index + field.Length)..];
         return Encoding.ASCII.GetString(value[..value.IndexOf((byte)'"')]);
     }
 }

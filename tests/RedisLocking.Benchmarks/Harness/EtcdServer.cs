@@ -7,7 +7,7 @@ namespace RedisLocking.Benchmarks.Harness;
 /// <summary>Runs a single-member etcd on loopback ports. Its data is in /dev/shm if available, so that, like Redis, it doesn't wait for a disk.</summary>
 internal sealed class EtcdServer : IAsyncDisposable
 {
-    private const string Memory = "/dev/shm";
+    private const string SharedMemoryPath = "/dev/shm";
 
     private readonly Process _process;
     private readonly string _directory;
@@ -24,7 +24,7 @@ internal sealed class EtcdServer : IAsyncDisposable
     /// <summary>Starts etcd and waits until it's healthy. Returns null if etcd isn't installed.</summary>
     public static async Task<EtcdServer?> TryStartAsync(CancellationToken stop)
     {
-        var directory = Directory.Exists(Memory) ? Path.Combine(Memory, Path.GetRandomFileName()) : Directory.CreateTempSubdirectory("etcd-").FullName;
+        var directory = Directory.Exists(SharedMemoryPath) ? Path.Combine(SharedMemoryPath, Path.GetRandomFileName()) : Directory.CreateTempSubdirectory("etcd-").FullName;
         var client = Loopback(LoopbackPort.Pick());
         var peer = Loopback(LoopbackPort.Pick());
         string[] arguments =
@@ -46,7 +46,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         _ = process.StandardOutput.ReadToEndAsync(stop);
         var server = new EtcdServer(process, directory, new Uri(client));
         using var http = new HttpClient { BaseAddress = server.Address };
-        await Eventually.BecomesTrueAsync(() => AnswersAsync(http, stop), "etcd is healthy");
+        await Eventually.BecomesTrueAsync(() => IsHealthyAsync(http, stop), "etcd is healthy");
         return server;
     }
 
@@ -73,7 +73,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static async Task<bool> AnswersAsync(HttpClient http, CancellationToken stop)
+    private static async Task<bool> IsHealthyAsync(HttpClient http, CancellationToken stop)
     {
         try
         {

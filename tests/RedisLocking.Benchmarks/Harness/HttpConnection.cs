@@ -11,14 +11,14 @@ namespace RedisLocking.Benchmarks.Harness;
 internal sealed class HttpConnection : IDisposable
 {
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly byte[] _answer = new byte[16 * 1024];
+    private readonly byte[] _buffer = new byte[16 * 1024];
     private readonly string _host;
     private int _length;
 
     private HttpConnection(string host) => _host = host;
 
     /// <summary>Gets the headers and body of the last response. The next request overwrites them.</summary>
-    public ReadOnlySpan<byte> LastAnswer => _answer.AsSpan(0, _length);
+    public ReadOnlySpan<byte> LastResponse => _buffer.AsSpan(0, _length);
 
     public static async Task<HttpConnection> OpenAsync(Uri address)
     {
@@ -28,7 +28,7 @@ internal sealed class HttpConnection : IDisposable
     }
 
     /// <summary>Sends a request and reads its response.</summary>
-    public async Task<HttpAnswer> SendAsync(string method, string path, string json = "")
+    public async Task<ParsedResponse> SendAsync(string method, string path, string json = "")
     {
         var body = json.Length == 0 ? "" : "Content-Type: application/json\r\n";
         var request = string.Create(
@@ -38,12 +38,12 @@ internal sealed class HttpConnection : IDisposable
         _length = 0;
         while (true)
         {
-            var read = await _socket.ReceiveAsync(_answer.AsMemory(_length));
+            var read = await _socket.ReceiveAsync(_buffer.AsMemory(_length));
             if (read == 0)
                 throw new IOException("The server closed the connection.");
             _length += read;
-            if (HttpAnswer.TryRead(LastAnswer, out var answer))
-                return answer;
+            if (ParsedResponse.TryRead(LastResponse, out var response))
+                return response;
         }
     }
 

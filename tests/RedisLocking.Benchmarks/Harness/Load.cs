@@ -20,7 +20,7 @@ internal readonly struct TurnClock(TimeSpan length)
 internal static class Load
 {
     // Limits the wait after a turn, because the raw commands have no deadline.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(60);
 
     /// <param name="workers">The number of concurrent workers.</param>
     /// <param name="length">The time after which workers start no more operations.</param>
@@ -32,11 +32,11 @@ internal static class Load
     public static async Task<LoadResult> RunAsync(int workers, TimeSpan length, Func<int, TurnClock, Task<long>> work, CancellationToken stop)
     {
         var bytesBefore = GC.GetTotalAllocatedBytes(precise: true);
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         var clock = new TurnClock(length);
         var done = await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => work(worker, clock), stop)))
-            .WaitAsync(length + Patience, stop);
-        var elapsed = Stopwatch.GetElapsedTime(began);
+            .WaitAsync(length + CompletionTimeout, stop);
+        var elapsed = Stopwatch.GetElapsedTime(startedAt);
         var bytes = GC.GetTotalAllocatedBytes(precise: true) - bytesBefore;
         var operations = done.Sum();
         return new LoadResult(operations, operations / elapsed.TotalSeconds, (double)bytes / operations);

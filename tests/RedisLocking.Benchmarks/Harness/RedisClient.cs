@@ -27,7 +27,7 @@ internal sealed class RedisClient : IAsyncDisposable
     }
 
     /// <summary>Creates a lock provider on this connection, which the baselines also use.</summary>
-    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
+    public RedisLockProvider CreateProvider(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
     {
         // MaxTurn has the value that AddRedisLocks uses.
         var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, MaxTurn = TimeSpan.FromMilliseconds(25) };

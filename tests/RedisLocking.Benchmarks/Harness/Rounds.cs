@@ -9,11 +9,11 @@ namespace RedisLocking.Benchmarks.Harness;
 internal static class Rounds
 {
     // A candidate is warm when the total JIT time of all processes is less than this fraction of its running time.
-    private const double QuietShare = 0.05;
+    private const double MaxJitFraction = 0.05;
 
     // The runtime optimizes only after 100 ms without new code, so a shorter sample could end the warm-up too early.
-    private static readonly TimeSpan ShortestLook = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LongestWarmUp = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MinSampleTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(20);
 
     /// <summary>Runs one turn per round, and returns the results by candidate and round.</summary>
     public static Task<IReadOnlyList<T>[]> AlternateAsync<T>(this BenchmarkRun run, params Func<Task<T>>[] candidates) =>
@@ -40,7 +40,7 @@ internal static class Rounds
     private static async Task WarmUpAsync<T>(BenchmarkRun run, Func<Task<T>>[] candidates)
     {
         var cold = new List<Func<Task<T>>>(candidates);
-        var clock = new TurnClock(LongestWarmUp);
+        var clock = new TurnClock(MaxWarmUp);
         do
         {
             foreach (var candidate in cold.ToArray())
@@ -52,22 +52,22 @@ internal static class Rounds
         while (cold.Count > 0 && clock.IsRunning);
 
         if (cold.Count > 0)
-            await Console.Error.WriteLineAsync($"  In the next case, the JIT compiler was still busy after {LongestWarmUp.TotalSeconds} s.");
+            await Console.Error.WriteLineAsync($"  In the next case, the JIT compiler was still busy after {MaxWarmUp.TotalSeconds} s.");
     }
 
     private static async Task<bool> IsWarmAfterTurnsAsync<T>(BenchmarkRun run, Func<Task<T>> candidate)
     {
         var compiled = await run.ReadCompilationTimeAsync();
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         do
         {
             await TakeTurnAsync(candidate, run.Stop);
             if (run.Options.Quick)
                 return true;
         }
-        while (Stopwatch.GetElapsedTime(began) < ShortestLook);
+        while (Stopwatch.GetElapsedTime(startedAt) < MinSampleTime);
 
-        return await run.ReadCompilationTimeAsync() - compiled < Stopwatch.GetElapsedTime(began) * QuietShare;
+        return await run.ReadCompilationTimeAsync() - compiled < Stopwatch.GetElapsedTime(startedAt) * MaxJitFraction;
     }
 
     private static Task<T> TakeTurnAsync<T>(Func<Task<T>> candidate, CancellationToken stop)

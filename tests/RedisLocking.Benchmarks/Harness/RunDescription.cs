@@ -26,8 +26,8 @@ internal static class RunDescription
             $"A `PING` takes {await PingAsync(run, run.Endpoint, callers: 1):0.00} ms{await ThroughNetworkAsync(run)}.");
     }
 
-    private static async Task<string> ThroughNetworkAsync(BenchmarkRun run) => run.Network is { Endpoint: var far }
-        ? $"; with the network {await PingAsync(run, far, callers: 1):0.00} ms, and {await PingAsync(run, far, callers: 64):0.00} ms for each of 64 callers at once"
+    private static async Task<string> ThroughNetworkAsync(BenchmarkRun run) => run.Network is { Endpoint: var proxyEndpoint }
+        ? $"; with the network {await PingAsync(run, proxyEndpoint, callers: 1):0.00} ms, and {await PingAsync(run, proxyEndpoint, callers: 64):0.00} ms for each of 64 callers at once"
         : "";
 
     // Returns the median PING time in milliseconds.
@@ -37,17 +37,17 @@ internal static class RunDescription
         await using var redis = await RedisClient.OpenAsync(endpoint);
         var times = await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
         {
-            var mine = new List<double>();
-            while (mine.Count < pingsEach)
+            var samples = new List<double>();
+            while (samples.Count < pingsEach)
             {
                 var sentAt = Stopwatch.GetTimestamp();
                 await redis.Database.PingAsync().WaitAsync(run.Stop);
-                mine.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
+                samples.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
             }
 
-            return mine;
+            return samples;
         }));
-        return times.SelectMany(mine => mine).Median();
+        return times.SelectMany(samples => samples).Median();
     }
 
     private static string Processor()

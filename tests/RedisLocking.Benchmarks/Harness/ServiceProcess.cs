@@ -34,11 +34,11 @@ internal sealed class ServiceProcess : IAsyncDisposable
         var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
-            const string said = "Now listening on: ";
-            if (line.IndexOf(said, StringComparison.Ordinal) is var at and >= 0)
+            const string marker = "Now listening on: ";
+            if (line.IndexOf(marker, StringComparison.Ordinal) is var index and >= 0)
             {
                 _ = process.StandardOutput.ReadToEndAsync();
-                return new ServiceProcess(process, line[(at + said.Length)..]);
+                return new ServiceProcess(process, line[(index + marker.Length)..]);
             }
         }
 

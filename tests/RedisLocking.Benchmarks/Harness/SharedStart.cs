@@ -6,17 +6,17 @@ namespace RedisLocking.Benchmarks.Harness;
 internal static class SharedStart
 {
     // This is enough time for every process to receive its request.
-    private static readonly TimeSpan Ahead = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeadTime = TimeSpan.FromMilliseconds(100);
 
-    public static long Soon() => Add(Stopwatch.GetTimestamp(), Ahead);
+    public static long Soon() => Add(Stopwatch.GetTimestamp(), LeadTime);
 
-    public static long Add(long moment, TimeSpan time) => moment + (long)(time.TotalSeconds * Stopwatch.Frequency);
+    public static long Add(long timestamp, TimeSpan time) => timestamp + (long)(time.TotalSeconds * Stopwatch.Frequency);
 
-    public static TimeSpan TimeUntil(long moment) => Stopwatch.GetElapsedTime(Math.Min(Stopwatch.GetTimestamp(), moment), moment);
+    public static TimeSpan TimeUntil(long timestamp) => Stopwatch.GetElapsedTime(Math.Min(Stopwatch.GetTimestamp(), timestamp), timestamp);
 
-    public static async Task WaitAsync(long moment, CancellationToken cancellationToken)
+    public static async Task WaitAsync(long timestamp, CancellationToken cancellationToken)
     {
-        while (Stopwatch.GetTimestamp() < moment)
-            await Task.Delay(TimeUntil(moment) + TimeSpan.FromMilliseconds(1), cancellationToken);
+        while (Stopwatch.GetTimestamp() < timestamp)
+            await Task.Delay(TimeUntil(timestamp) + TimeSpan.FromMilliseconds(1), cancellationToken);
     }
 }

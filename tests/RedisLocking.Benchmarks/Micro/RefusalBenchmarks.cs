@@ -19,10 +19,10 @@ public class RefusalBenchmarks
     internal static string KeyPrefix { get; set; } = "";
 
     [GlobalSetup]
-    public async Task TakeAsync()
+    public async Task SetUpAsync()
     {
         _redis = await RedisClient.OpenAsync(Endpoint);
-        _locks = _redis.Provide(KeyPrefix);
+        _locks = _redis.CreateProvider(KeyPrefix);
         _held = await _locks.Mutex("micro").AcquireAsync(TimeSpan.Zero);
     }
 

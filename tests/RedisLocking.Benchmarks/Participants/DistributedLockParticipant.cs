@@ -20,20 +20,20 @@ internal sealed class DistributedLockParticipant(IDatabase database, string keyP
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
     {
-        var keys = Array.ConvertAll(names, KeyOf);
+        var keys = Array.ConvertAll(names, GetKey);
         return clock => TryInTurnAsync(keys, areFree, clock);
     }
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) => kind switch
     {
-        LockKind.Mutex => await Mutex(KeyOf(name)).AcquireAsync(Worker.LongestWait, cancellationToken),
-        LockKind.Permit => await Semaphore(KeyOf(name)).AcquireAsync(Worker.LongestWait, cancellationToken),
-        LockKind.Read => await ReaderWriter(KeyOf(name)).AcquireReadLockAsync(Worker.LongestWait, cancellationToken),
-        LockKind.Write => await ReaderWriter(KeyOf(name)).AcquireWriteLockAsync(Worker.LongestWait, cancellationToken),
+        LockKind.Mutex => await Mutex(GetKey(name)).AcquireAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Permit => await Semaphore(GetKey(name)).AcquireAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Read => await ReaderWriter(GetKey(name)).AcquireReadLockAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Write => await ReaderWriter(GetKey(name)).AcquireWriteLockAsync(Worker.MaxWait, cancellationToken),
         _ => throw new NotSupportedException($"{Name} has no {kind}."),
     };
 
-    private string KeyOf(string name) => $"{keyPrefix}:distributedlock:{{{name}}}";
+    private string GetKey(string name) => $"{keyPrefix}:distributedlock:{{{name}}}";
 
     private RedisDistributedLock Mutex(string key) => new(key, database, _options);
 

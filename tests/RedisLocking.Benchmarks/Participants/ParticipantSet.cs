@@ -17,7 +17,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
 
     private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);
     private readonly RedLockParticipant _eagerRedLock = new(redis.Connection, keyPrefix, hasShortPauses: true);
-    private readonly RedisLockProvider _shortTurns = redis.Provide(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
+    private readonly RedisLockProvider _shortTurns = redis.CreateProvider(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
 
     public static async Task<ParticipantSet> OpenAsync(RedisClient redis, ILockProvider locks, string keyPrefix) =>
         new(redis, locks, await RawLock.LoadAsync(redis), keyPrefix);

@@ -9,26 +9,26 @@ internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingPa
 {
     public const string Title = "raw commands";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     public string Name => Title;
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
     {
-        var keys = Array.ConvertAll(names, KeyOf);
+        var keys = Array.ConvertAll(names, GetKey);
         return clock => TryInTurnAsync(keys, areFree, clock);
     }
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken)
     {
-        var key = KeyOf(name);
+        var key = GetKey(name);
         var id = raw.NextId();
-        while (!await raw.TakeAsync(key, id))
-            await Task.Delay(Pause, cancellationToken);
-        return new Hold(raw, key, id);
+        while (!await raw.TryAcquireAsync(key, id))
+            await Task.Delay(PollInterval, cancellationToken);
+        return new RawLease(raw, key, id);
     }
 
-    private RedisKey KeyOf(string name) => $"{keyPrefix}:raw:{{{name}}}";
+    private RedisKey GetKey(string name) => $"{keyPrefix}:raw:{{{name}}}";
 
     private async Task<long> TryInTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
     {
@@ -37,16 +37,16 @@ internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingPa
         {
             var key = keys[tries % keys.Length];
             var id = raw.NextId();
-            var isTaken = await raw.TakeAsync(key, id);
-            Expectation.Check(isTaken, areFree, Title);
-            if (isTaken)
+            var isAcquired = await raw.TryAcquireAsync(key, id);
+            Expectation.Check(isAcquired, areFree, Title);
+            if (isAcquired)
                 await raw.ReleaseAsync(key, id);
         }
 
         return tries;
     }
 
-    private sealed class Hold(RawLock raw, RedisKey key, RedisValue id) : IAsyncDisposable
+    private sealed class RawLease(RawLock raw, RedisKey key, RedisValue id) : IAsyncDisposable
     {
         public ValueTask DisposeAsync() => new(raw.ReleaseAsync(key, id));
     }

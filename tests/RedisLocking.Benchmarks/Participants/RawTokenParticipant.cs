@@ -24,9 +24,9 @@ internal sealed class RawTokenParticipant(RawLock raw, string keyPrefix) : IPart
         {
             var key = keys[tries % keys.Length];
             var id = raw.NextId();
-            var isTaken = await raw.TakeWithTokenAsync(key, _lastToken, id) > 0;
-            Expectation.Check(isTaken, areFree, Name);
-            if (isTaken)
+            var isAcquired = await raw.TryAcquireWithTokenAsync(key, _lastToken, id) > 0;
+            Expectation.Check(isAcquired, areFree, Name);
+            if (isAcquired)
                 await raw.ReleaseAsync(key, id);
         }
 

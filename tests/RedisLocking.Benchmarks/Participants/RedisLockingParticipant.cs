@@ -14,9 +14,9 @@ internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) =>
-        await LockOf(name).AcquireAsync(Worker.LongestWait, cancellationToken);
+        await GetLock(name).AcquireAsync(Worker.MaxWait, cancellationToken);
 
-    private IDistributedLock LockOf(string name) => kind switch
+    private IDistributedLock GetLock(string name) => kind switch
     {
         LockKind.Mutex => locks.Mutex(name),
         LockKind.Permit => locks.Semaphore(name, ParticipantSet.Permits),
@@ -31,7 +31,7 @@ internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind
         for (; clock.IsRunning; tries++)
         {
             var name = names[tries % names.Length];
-            await using var lease = await LockOf(name).TryAcquireAsync(TimeSpan.Zero);
+            await using var lease = await GetLock(name).TryAcquireAsync(TimeSpan.Zero);
             Expectation.Check(lease is not null, areFree, name);
         }
 

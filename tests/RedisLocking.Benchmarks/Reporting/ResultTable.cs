@@ -12,7 +12,7 @@ internal static class ResultTable
 
     /// <summary>Returns one table per unit. The first row of each table is its header.</summary>
     public static IEnumerable<IReadOnlyList<string[]>> Build(IEnumerable<Measurement> measurements) =>
-        measurements.GroupBy(measurement => measurement.Unit).Select(alike => BuildOne(alike.Key, [.. alike]));
+        measurements.GroupBy(measurement => measurement.Unit).Select(group => BuildOne(group.Key, [.. group]));
 
     private static List<string[]> BuildOne(string unit, Measurement[] measurements)
     {

@@ -80,7 +80,7 @@ internal static class RequestApp
         app.MapPost("/by-raw/{id}", async (string id) =>
         {
             var (key, leaseId) = ((RedisKey)$"{keyPrefix}:raw:{{request:{id}}}", raw.NextId());
-            if (await raw.TakeAsync(key, leaseId))
+            if (await raw.TryAcquireAsync(key, leaseId))
                 await raw.ReleaseAsync(key, leaseId);
             return Answer;
         });

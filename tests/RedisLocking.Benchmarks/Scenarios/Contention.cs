@@ -33,19 +33,19 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
     {
         var before = await ServerCommands.ReadAsync(redis);
         var request = new ContendRequest($"contended:{_sequence++}", participant, kinds, Waiters: 0, work, SharedStart.Soon(), turn);
-        var replies = await workers.AskAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turn);
+        var replies = await workers.SendToAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turn);
         var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
 
         RecordedHold[] holds = [.. replies.SelectMany(reply => reply.Holds)];
         CheckExclusion(participant, holds);
-        var grants = replies.Sum(reply => reply.Grants);
+        var acquisitions = replies.Sum(reply => reply.Grants);
         return new ContentionResult(
-            grants / turn.TotalSeconds,
+            acquisitions / turn.TotalSeconds,
             new LatencyHistogram(replies.Select(reply => reply.Waits)),
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.LongestWait)),
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.LongestWriterWait)),
             Stopwatch.GetElapsedTime(0, replies[^1].LongestWait),
-            (double)commands.All / grants,
+            (double)commands.All / acquisitions,
             holds);
     }
 
@@ -57,8 +57,8 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
         {
             open.RemoveAll(earlier => earlier.Until <= hold.From);
             open.Add(hold);
-            var mostAtOnce = hold.Kind == LockKind.Permit ? ParticipantSet.Permits : 1;
-            if (open.Count > mostAtOnce && !open.TrueForAll(one => one.Kind == LockKind.Read))
+            var maxHolders = hold.Kind == LockKind.Permit ? ParticipantSet.Permits : 1;
+            if (open.Count > maxHolders && !open.TrueForAll(other => other.Kind == LockKind.Read))
                 throw new InvalidOperationException($"{participant} allowed these concurrent holders: {string.Join(", ", open)}.");
         }
     }

@@ -31,7 +31,7 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
 
     public string Summary => summary;
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(this == Mutex ? 190 : 75);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(this == Mutex ? 190 : 75);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {

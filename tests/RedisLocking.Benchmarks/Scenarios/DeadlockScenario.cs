@@ -17,7 +17,7 @@ internal sealed class DeadlockScenario : IScenario
 
     public string Summary => "take random pairs of locks one by one, with and without detection";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(190);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(190);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -51,6 +51,6 @@ internal sealed class DeadlockScenario : IScenario
     private static Task<DeadlockReply[]> TakeTurnAsync(WorkerPool workers, DeadlockOptions options, TimeSpan length, TimeSpan wait)
     {
         var startAt = SharedStart.Soon();
-        return workers.AskAllAsync<DeadlockReply>(_ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), takes: length + wait);
+        return workers.SendToAllAsync<DeadlockReply>(_ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), expectedDuration: length + wait);
     }
 }

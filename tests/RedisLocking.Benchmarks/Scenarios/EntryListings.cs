@@ -9,7 +9,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>Lists all entries of a large versioned store, and counts the resulting entries in the Redis slow log.</summary>
 internal static class EntryListings
 {
-    private const int AtOnce = 1000;
+    private const int BatchSize = 1000;
     private const int SlowLogLength = 100_000;
     private const string Prefix = "listed:";
 
@@ -21,7 +21,7 @@ internal static class EntryListings
         await using var store = redis.OpenStore("store");
         var admin = redis.Connection.GetServers()[0];
         await admin.ConfigSetAsync("slowlog-max-len", SlowLogLength);
-        foreach (var numbers in Enumerable.Range(0, count).Chunk(AtOnce))
+        foreach (var numbers in Enumerable.Range(0, count).Chunk(BatchSize))
             await store.ChangeAllAsync([.. numbers.Select(number => EntryChange.Put($"{Prefix}{number}", number))], run.Stop);
 
         var measurement = new Measurement(scenario, $"{count:N0} entries of a store", "s");
@@ -34,9 +34,9 @@ internal static class EntryListings
         {
             await admin.SlowlogResetAsync();
             var before = await ServerCommands.ReadAsync(redis);
-            var began = Stopwatch.GetTimestamp();
+            var startedAt = Stopwatch.GetTimestamp();
             await list();
-            var elapsed = Stopwatch.GetElapsedTime(began);
+            var elapsed = Stopwatch.GetElapsedTime(startedAt);
             var slow = (long)await admin.ExecuteAsync("SLOWLOG", "LEN");
             var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
             measurement.Add(

@@ -11,7 +11,7 @@ internal sealed class FencingScenario : IScenario
 
     public string Summary => "round trips of a fenced transaction on PostgreSQL";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(10);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(10);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {

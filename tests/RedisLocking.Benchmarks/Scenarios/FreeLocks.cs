@@ -11,25 +11,25 @@ internal static class FreeLocks
     public const int TurnsInRound = 8;
 
     // Four times the number of hash slots, so that nearly all slots are used.
-    private const int NamesInAll = 65_536;
+    private const int TotalNames = 65_536;
 
     /// <summary>Runs the participants in alternating turns, and adds their rates to the measurement.</summary>
     public static async Task<Measurement> CompareAsync(BenchmarkRun run, Measurement measurement, int workers, IReadOnlyList<IParticipant> participants)
     {
-        var shares = Enumerable.Range(0, NamesInAll).Select(i => $"order:{i}").Chunk(NamesInAll / workers).Take(workers).ToArray();
+        var shares = Enumerable.Range(0, TotalNames).Select(i => $"order:{i}").Chunk(TotalNames / workers).Take(workers).ToArray();
         var turn = run.Turn(seconds: 0.1, quickSeconds: 0.01);
-        var results = await run.AlternateAsync(TurnsInRound, [.. participants.Select(TurnOf)]);
+        var results = await run.AlternateAsync(TurnsInRound, [.. participants.Select(CreateTurn)]);
         foreach (var (participant, turns) in participants.Zip(results))
         {
             measurement.Add(
                 participant.Name,
-                turns.Chunk(TurnsInRound).Select(round => round.Average(one => one.PerSecond)),
-                ("bytes", turns.Median(one => one.BytesEach)));
+                turns.Chunk(TurnsInRound).Select(round => round.Average(result => result.PerSecond)),
+                ("bytes", turns.Median(result => result.BytesEach)));
         }
 
         return measurement;
 
-        Func<Task<LoadResult>> TurnOf(IParticipant participant)
+        Func<Task<LoadResult>> CreateTurn(IParticipant participant)
         {
             var work = Array.ConvertAll(shares, share => participant.Prepare(share, areFree: true));
             return () => Load.RunAsync(workers, turn, (worker, clock) => work[worker](clock), run.Stop);

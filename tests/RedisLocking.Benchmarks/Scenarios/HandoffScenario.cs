@@ -15,8 +15,8 @@ internal sealed class HandoffScenario : IScenario
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(5);
 
     // A handoff is measured only if the waiter called acquire at least this long before the release, so that it was already queued.
-    private static readonly TimeSpan LeastWait = TimeSpan.FromMilliseconds(8);
-    private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(15);
+    private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(8);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(15);
 
     // Randomize the hold time so that releases occur at every phase of a waiter's polling interval.
     private const int HoldSpreadMs = 20;
@@ -25,7 +25,7 @@ internal sealed class HandoffScenario : IScenario
 
     public string Summary => "a holder releases, and a waiter in another process gets the lock";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(65);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(65);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -64,21 +64,21 @@ internal sealed class HandoffScenario : IScenario
             var roundTrips = new List<double>();
             var holder = workers[0];
             var waiter = workers[1];
-            await holder.AskAsync<AcquiredReply>(_acquire);
+            await holder.SendAsync<AcquiredReply>(_acquire);
             for (var clock = new TurnClock(length); clock.IsRunning || handoffs.Count == 0;)
             {
-                var acquire = waiter.AskAsync<AcquiredReply>(_acquire, Worker.LongestWait);
-                var released = await holder.AskAsync<ReleasedReply>(new ReleaseRequest(Hold + TimeSpan.FromMilliseconds(Random.Shared.Next(HoldSpreadMs))));
+                var acquire = waiter.SendAsync<AcquiredReply>(_acquire, Worker.MaxWait);
+                var released = await holder.SendAsync<ReleasedReply>(new ReleaseRequest(HoldTime + TimeSpan.FromMilliseconds(Random.Shared.Next(HoldSpreadMs))));
                 var acquired = await acquire;
                 (holder, waiter) = (waiter, holder);
-                if (Stopwatch.GetElapsedTime(acquired.AskedAt, released.CalledAt) >= LeastWait)
+                if (Stopwatch.GetElapsedTime(acquired.AskedAt, released.CalledAt) >= MinWait)
                     handoffs.Add(Stopwatch.GetElapsedTime(released.CalledAt, acquired.At).TotalMicroseconds);
 
-                var ping = await waiter.AskAsync<PingReply>(new PingRequest(Idle));
+                var ping = await waiter.SendAsync<PingReply>(new PingRequest(Idle));
                 roundTrips.Add(TimeSpan.FromSeconds((double)ping.Ticks / Stopwatch.Frequency).TotalMicroseconds);
             }
 
-            await holder.AskAsync<ReleasedReply>(new ReleaseRequest(TimeSpan.Zero));
+            await holder.SendAsync<ReleasedReply>(new ReleaseRequest(TimeSpan.Zero));
             return new Round(handoffs, roundTrips);
         }
     }

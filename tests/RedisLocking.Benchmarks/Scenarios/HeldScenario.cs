@@ -20,7 +20,7 @@ internal sealed class HeldScenario : IScenario
 
     public string Summary => "hold 100,000 locks";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(120);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(120);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -49,6 +49,6 @@ internal sealed class HeldScenario : IScenario
     {
         run.Stop.ThrowIfCancellationRequested();
         await using var workers = await run.StartWorkersAsync(1);
-        return await workers[0].AskAsync<HoldReply>(new HoldRequest(holding, Leases, windows, Window), takes: windows * Window);
+        return await workers[0].SendAsync<HoldReply>(new HoldRequest(holding, Leases, windows, Window), expectedDuration: windows * Window);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class HistoryScenario : IScenario
 
     public string Summary => "writes with a history, and watches";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(60);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(60);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -84,6 +84,6 @@ internal sealed class HistoryScenario : IScenario
     {
         var info = await redis.ReadInfoAsync("cpu");
         return TimeSpan.FromSeconds(
-            info.Where(one => one.Key is "used_cpu_user" or "used_cpu_sys").Sum(one => double.Parse(one.Value, CultureInfo.InvariantCulture)));
+            info.Where(field => field.Key is "used_cpu_user" or "used_cpu_sys").Sum(field => double.Parse(field.Value, CultureInfo.InvariantCulture)));
     }
 }

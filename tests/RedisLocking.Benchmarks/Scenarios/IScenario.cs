@@ -13,7 +13,7 @@ internal interface IScenario
     string Summary { get; }
 
     /// <summary>Gets the approximate duration with the default options on two cores.</summary>
-    TimeSpan Takes { get; }
+    TimeSpan EstimatedDuration { get; }
 
     IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run);
 }

@@ -15,7 +15,7 @@ internal sealed class IdleScenario : IScenario
 
     public string Summary => "10,000 waiters, and a standby candidate, while nothing is released";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(85);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(85);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -24,29 +24,29 @@ internal sealed class IdleScenario : IScenario
         await using var semaphore = new Case(run, $"{waiters:N0} on one semaphore", Awaited.OneSemaphore, ParticipantSet.Permits, waiters);
         await using var election = new Case(run, "1 standby candidate", Awaited.Election, holders: 1, waiters: 1);
         Case[] cases = [distinct, semaphore, election];
-        foreach (var one in cases)
-            await one.StartAsync();
+        foreach (var idleCase in cases)
+            await idleCase.StartAsync();
 
         // Let the waiters settle, because a new waiter polls more often. The window is a multiple of the renewal and polling intervals.
         await Task.Delay(run.Turn(seconds: 20, quickSeconds: 1), run.Stop);
         var window = run.Turn(seconds: 30, quickSeconds: 2);
-        var costs = await Task.WhenAll(cases.Select(one => Task.WhenAll(one.WithWaiters.CountAsync(window), one.Without.CountAsync(window))));
+        var costs = await Task.WhenAll(cases.Select(idleCase => Task.WhenAll(idleCase.WithWaiters.CountAsync(window), idleCase.Without.CountAsync(window))));
         var freeLocks = await CompareFreeLocksAsync(run, [distinct, semaphore]);
 
-        foreach (var (one, cost) in cases.Zip(costs))
-            yield return await ServeAsync(one, cost[0], cost[1]);
+        foreach (var (idleCase, cost) in cases.Zip(costs))
+            yield return await ServeAsync(idleCase, cost[0], cost[1]);
         foreach (var measurement in freeLocks)
             yield return measurement;
     }
 
-    private async Task<Measurement> ServeAsync(Case one, IdleCost with, IdleCost without)
+    private async Task<Measurement> ServeAsync(Case idleCase, IdleCost with, IdleCost without)
     {
-        var (served, time) = await one.WithWaiters.ServeAsync();
+        var (served, time) = await idleCase.WithWaiters.ServeAsync();
         // The memory of a single waiter is below the measurement noise.
-        (string, double)[] bytes = one.Waiters == 1
+        (string, double)[] bytes = idleCase.Waiters == 1
             ? []
-            : [("bytes", with.ProcessBytes / one.Waiters), ("bytes in Redis", (with.ServerBytes - without.ServerBytes) / one.Waiters)];
-        return new Measurement(Name, one.Title, "commands/s")
+            : [("bytes", with.ProcessBytes / idleCase.Waiters), ("bytes in Redis", (with.ServerBytes - without.ServerBytes) / idleCase.Waiters)];
+        return new Measurement(Name, idleCase.Title, "commands/s")
             .Add(
                 "waiters",
                 [with.CommandsPerSecond - without.CommandsPerSecond],
@@ -58,12 +58,12 @@ internal sealed class IdleScenario : IScenario
     private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, Case[] cases)
     {
         var turn = run.Turn(seconds: 0.12, quickSeconds: 0.01);
-        var sites = cases.SelectMany(one => new[] { one.WithWaiters, one.Without });
-        var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.TakeFreeLocksAsync(turn)))]);
+        var sites = cases.SelectMany(idleCase => new[] { idleCase.WithWaiters, idleCase.Without });
+        var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.MeasureFreeLocksAsync(turn)))]);
         var times = turns.Select(rates => rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average()));
         return cases.Zip(
             times.Chunk(2),
-            (one, both) => new Measurement(Name, one.Title, "µs of a free lock").Add("beside them", both[0]).Add("without them", both[1]));
+            (idleCase, both) => new Measurement(Name, idleCase.Title, "µs of a free lock").Add("beside them", both[0]).Add("without them", both[1]));
     }
 
     private sealed class Case(BenchmarkRun run, string title, Awaited awaited, int holders, int waiters) : IAsyncDisposable

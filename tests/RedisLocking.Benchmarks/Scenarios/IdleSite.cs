@@ -24,37 +24,37 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
     {
         _server = await RedisServer.StartAsync();
         _redis = await RedisClient.OpenAsync(_server.Endpoint);
-        _locks = _redis.Provide(run.KeyPrefix);
+        _locks = _redis.CreateProvider(run.KeyPrefix);
         _workers = await run.StartWorkersAsync(1, _server.Endpoint);
         _held = await Task.WhenAll(
-            Enumerable.Range(0, holders).Select(index => IdleWork.AcquireAsync(_locks, awaited, IdleWork.NameOf(awaited, index), run.Stop)));
-        await Worker.AskAsync<DoneReply>(new BeginWaitingRequest(awaited, waiters));
+            Enumerable.Range(0, holders).Select(index => IdleWork.AcquireAsync(_locks, awaited, IdleWork.GetName(awaited, index), run.Stop)));
+        await Worker.SendAsync<DoneReply>(new BeginWaitingRequest(awaited, waiters));
     }
 
     public async Task<IdleCost> CountAsync(TimeSpan window)
     {
         var before = await ServerCommands.ReadAsync(_redis!);
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         await Task.Delay(window, run.Stop);
         var commands = (await ServerCommands.ReadAsync(_redis!)).Since(before);
-        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
         return new IdleCost(
             commands.All / seconds,
             commands.Scripts / seconds,
-            (await Worker.AskAsync<NumberReply>(new WeighWaitersRequest())).Value,
+            (await Worker.SendAsync<NumberReply>(new WeighWaitersRequest())).Value,
             double.Parse((await _redis!.ReadInfoAsync("memory"))["used_memory"], CultureInfo.InvariantCulture));
     }
 
     /// <summary>Returns the acquire and release pairs per second of one caller in the worker process.</summary>
-    public async Task<double> TakeFreeLocksAsync(TimeSpan turn) => (await Worker.AskAsync<NumberReply>(new FreeLocksRequest(turn))).Value;
+    public async Task<double> MeasureFreeLocksAsync(TimeSpan turn) => (await Worker.SendAsync<NumberReply>(new FreeLocksRequest(turn))).Value;
 
     /// <summary>Releases the locks, and measures how many waiters acquire and release theirs and how long that takes.</summary>
     public async Task<(double Served, TimeSpan Time)> ServeAsync()
     {
-        var began = Stopwatch.GetTimestamp();
-        var served = Worker.AskAsync<NumberReply>(new ServeWaitersRequest());
+        var startedAt = Stopwatch.GetTimestamp();
+        var served = Worker.SendAsync<NumberReply>(new ServeWaitersRequest());
         await ReleaseAsync();
-        return ((await served).Value, Stopwatch.GetElapsedTime(began));
+        return ((await served).Value, Stopwatch.GetElapsedTime(startedAt));
     }
 
     public async ValueTask DisposeAsync()

@@ -9,30 +9,30 @@ namespace RedisLocking.Benchmarks.Scenarios;
 internal sealed class ListScenario : IScenario
 {
     private const int PageSize = 100;
-    private const int AtOnce = 1000;
+    private const int BatchSize = 1000;
 
     // Writes lock keys in the provider's format, a thousand per call.
-    private const string Hold = """
+    private const string CreateLocksScript = """
         for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do
           redis.call('SET', ARGV[3] .. ':{listed:' .. i .. '}', 'v1/web-1/4711/k3x9c8w2m5qp/1795267544' .. string.format('%06d', i % 1000000), 'PX', 600000)
         end
         """;
 
-    private const string GiveBack = "for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do redis.call('UNLINK', ARGV[3] .. ':{listed:' .. i .. '}') end";
+    private const string DeleteLocksScript = "for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do redis.call('UNLINK', ARGV[3] .. ':{listed:' .. i .. '}') end";
 
     public string Name => "list";
 
     public string Summary => "list a million held locks and a million entries, in pages";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(70);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(70);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var locks = redis.Provide(run.KeyPrefix);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
         var count = run.Options.Quick ? 100_000 : 1_000_000;
-        await ForAllAsync(redis, run, count, Hold);
-        var slowBefore = await SlowAsync(redis);
+        await ForAllAsync(redis, run, count, CreateLocksScript);
+        var slowBefore = await GetSlowLogLengthAsync(redis);
 
         var ours = new LatencyHistogram();
         var raw = new LatencyHistogram();
@@ -41,17 +41,17 @@ internal sealed class ListScenario : IScenario
         for (var page = 0; page < 1000; page++)
         {
             run.Stop.ThrowIfCancellationRequested();
-            var began = Stopwatch.GetTimestamp();
+            var startedAt = Stopwatch.GetTimestamp();
             cursor = (await locks.Administration.ListAsync("listed:", cursor, PageSize)).Next;
-            ours.Add(Stopwatch.GetTimestamp() - began);
+            ours.Add(Stopwatch.GetTimestamp() - startedAt);
 
-            began = Stopwatch.GetTimestamp();
+            startedAt = Stopwatch.GetTimestamp();
             scanned = (string)((RedisResult[])(await redis.Database.ExecuteAsync("SCAN", scanned, "COUNT", PageSize))!)[0]!;
-            raw.Add(Stopwatch.GetTimestamp() - began);
+            raw.Add(Stopwatch.GetTimestamp() - startedAt);
         }
 
-        var slow = await SlowAsync(redis) - slowBefore;
-        await ForAllAsync(redis, run, count, GiveBack);
+        var slow = await GetSlowLogLengthAsync(redis) - slowBefore;
+        await ForAllAsync(redis, run, count, DeleteLocksScript);
         foreach (var (fraction, name) in new[] { (0.5, "p50"), (0.99, "p99") })
         {
             yield return new Measurement(Name, $"a page of {PageSize} of {count:N0} locks, {name}", "ms")
@@ -64,9 +64,9 @@ internal sealed class ListScenario : IScenario
 
     private static async Task ForAllAsync(RedisClient redis, BenchmarkRun run, int count, string script)
     {
-        for (var first = 0; first < count; first += AtOnce)
-            await redis.Database.ScriptEvaluateAsync(script, values: [first, AtOnce, run.KeyPrefix]);
+        for (var first = 0; first < count; first += BatchSize)
+            await redis.Database.ScriptEvaluateAsync(script, values: [first, BatchSize, run.KeyPrefix]);
     }
 
-    private static async Task<long> SlowAsync(RedisClient redis) => (long)await redis.Database.ExecuteAsync("SLOWLOG", "LEN");
+    private static async Task<long> GetSlowLogLengthAsync(RedisClient redis) => (long)await redis.Database.ExecuteAsync("SLOWLOG", "LEN");
 }

@@ -30,7 +30,7 @@ internal sealed class MicroScenario : IScenario
 
     public string Summary => "operations that never leave the process";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(60);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(60);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {

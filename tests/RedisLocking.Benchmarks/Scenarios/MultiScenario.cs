@@ -11,13 +11,13 @@ internal sealed class MultiScenario : IScenario
 
     public string Summary => "acquire multiple locks in one call";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(25);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(25);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var locks = redis.Provide(run.KeyPrefix);
-        var pairs = new LonePairs(run, locks, await RawLock.LoadAsync(redis), Name);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
+        var pairs = new UncontendedPairs(run, locks, await RawLock.LoadAsync(redis), Name);
         foreach (var count in (int[])[2, 10])
         {
             yield return await pairs.MeasureAsync($"all of {count}, 1 worker", workers: 1, (provider, _, name) => AllOf(provider, name, count), count);

@@ -19,13 +19,13 @@ internal sealed class OptimisticScenario : IScenario
     private const int SharedKeys = 48;
 
     // Retry without pauses, as the baseline does.
-    private static readonly StmOptions Patient = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
+    private static readonly StmOptions RetryOptions = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
 
     public string Name => "optimistic";
 
     public string Summary => "versioned values and sequences";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(35);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(35);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -95,11 +95,11 @@ internal sealed class OptimisticScenario : IScenario
         string ours,
         string baseline,
         IReadOnlyList<LoadResult>[] rounds,
-        params (string Name, double Value)[] ofBaseline) =>
-        new Measurement(Name, $"{Workers} workers, {title}", unit).Add(ours, rounds[0]).Add(baseline, rounds[1], ofBaseline);
+        params (string Name, double Value)[] baselineDetails) =>
+        new Measurement(Name, $"{Workers} workers, {title}", unit).Add(ours, rounds[0]).Add(baseline, rounds[1], baselineDetails);
 
     private static Task AddAsync(RedisVersionedStore store, string key) =>
-        store.RunAsync(async tx => tx.Put(key, await tx.GetAsync<int>(key) + 1), Patient);
+        store.RunAsync(async tx => tx.Put(key, await tx.GetAsync<int>(key) + 1), RetryOptions);
 
     private static async Task<long> RepeatAsync(TurnClock clock, Func<Task> operation)
     {

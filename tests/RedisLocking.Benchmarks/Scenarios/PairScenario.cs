@@ -8,21 +8,21 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>Measures acquiring and releasing free locks on one connection: mutexes, permits and read locks, and then mutexes with network latency.</summary>
 internal sealed class PairScenario : IScenario
 {
-    private static readonly int[] UsualWorkers = [1, 64];
+    private static readonly int[] DefaultWorkers = [1, 64];
 
     public string Name => "pair";
 
     public string Summary => "acquire and release free locks";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(130);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(130);
 
     public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
-        run.Network is null ? NearAsync(run) : NearAsync(run).Concat(FarAsync(run, run.Network));
+        run.Network is null ? RunLocalAsync(run) : RunLocalAsync(run).Concat(RunWithLatencyAsync(run, run.Network));
 
-    private async IAsyncEnumerable<Measurement> NearAsync(BenchmarkRun run)
+    private async IAsyncEnumerable<Measurement> RunLocalAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var locks = redis.Provide(run.KeyPrefix);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
         await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
         using var redLockAdapter = new DistributedLockFactory(locks);
         (string Title, IParticipant[] Participants)[] cases =
@@ -38,16 +38,16 @@ internal sealed class PairScenario : IScenario
         ];
         foreach (var (title, participants) in cases)
         {
-            foreach (var workers in run.Options.Workers ?? UsualWorkers)
+            foreach (var workers in run.Options.Workers ?? DefaultWorkers)
                 yield return await CompareAsync(run, title, workers, participants);
         }
     }
 
-    private async IAsyncEnumerable<Measurement> FarAsync(BenchmarkRun run, Network network)
+    private async IAsyncEnumerable<Measurement> RunWithLatencyAsync(BenchmarkRun run, Network network)
     {
         await using var redis = await RedisClient.OpenAsync(network.Endpoint);
-        await using var locks = redis.Provide(run.KeyPrefix);
-        await using var inBackground = redis.Provide(run.KeyPrefix, configure: options => options.ReleaseInBackground = true);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
+        await using var inBackground = redis.CreateProvider(run.KeyPrefix, configure: options => options.ReleaseInBackground = true);
         await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
         IParticipant[] participants =
         [
@@ -55,7 +55,7 @@ internal sealed class PairScenario : IScenario
             set.Get(RedisLockingParticipant.Title), set.Get(DistributedLockParticipant.Title), set.Get(RedLockParticipant.Title),
             new UnawaitedReleaseParticipant(redis.Database, run.KeyPrefix),
         ];
-        foreach (var workers in run.Options.Workers ?? UsualWorkers)
+        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
             yield return await CompareAsync(run, "mutex, network", workers, participants);
     }
 

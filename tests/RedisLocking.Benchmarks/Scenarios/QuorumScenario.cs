@@ -16,24 +16,24 @@ internal sealed class QuorumScenario : IScenario
 
     public string Summary => "locks on five servers";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(60);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(60);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var one = redis.Provide(run.KeyPrefix);
-        await using var alive = await FiveServers.StartAsync();
+        await using var singleServer = redis.CreateProvider(run.KeyPrefix);
+        await using var healthy = await FiveServers.StartAsync();
         foreach (var workers in (int[])[1, 64])
-            yield return await CompareAsync(run, workers, ("five servers", alive.Locks), ("one server", one));
+            yield return await CompareAsync(run, workers, ("five servers", healthy.Locks), ("one server", singleServer));
 
-        await using (var maimed = await FiveServers.StartAsync())
+        await using (var degraded = await FiveServers.StartAsync())
         {
-            await maimed.KillTwoAsync();
+            await degraded.KillTwoAsync();
             foreach (var workers in (int[])[1, 64])
-                yield return await CompareAsync(run, workers, ("two of five killed", maimed.Locks), ("five servers", alive.Locks));
+                yield return await CompareAsync(run, workers, ("two of five killed", degraded.Locks), ("five servers", healthy.Locks));
         }
 
-        await using var processes = await run.StartWorkersAsync(Processes, quorum: alive.Endpoints);
+        await using var processes = await run.StartWorkersAsync(Processes, quorum: healthy.Endpoints);
         int[] waiters = [.. Enumerable.Repeat(64 / Processes, Processes)];
         var contention = new Contention(processes, redis, run.Turn(seconds: 0.8, quickSeconds: 0.3));
         var rounds = await run.AlternateAsync(
@@ -60,7 +60,7 @@ internal sealed class QuorumScenario : IScenario
     private static Task<LoadResult> TurnAsync(BenchmarkRun run, int workers, ILockProvider locks) => Load.RunAsync(
         workers,
         run.Turn(seconds: 0.4, quickSeconds: 0.1),
-        (worker, clock) => LonePairs.TakeAsync(name => locks.Mutex(name), $"quorum:{worker}", clock),
+        (worker, clock) => UncontendedPairs.RunWorkerAsync(name => locks.Mutex(name), $"quorum:{worker}", clock),
         run.Stop);
 
     private static double Micros(LoadResult turn, int workers) => workers * 1e6 / turn.PerSecond;

@@ -11,7 +11,7 @@ internal sealed class RefuseScenario : IScenario
     private const string HeldHere = "refuse:here";
     private const string HeldElsewhere = "refuse:elsewhere";
 
-    private static readonly int[] UsualWorkers = [1];
+    private static readonly int[] DefaultWorkers = [1];
 
     // RedLock.net is excluded because, by default, it pauses and retries before it fails.
     private static readonly string[] Compared = [RedisLockingParticipant.Title, RawParticipant.Title, DistributedLockParticipant.Title];
@@ -20,31 +20,31 @@ internal sealed class RefuseScenario : IScenario
 
     public string Summary => "try to acquire a lock that is held, without waiting";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(20);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(20);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var locks = redis.Provide(run.KeyPrefix);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
         await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
         IWaitingParticipant[] participants = [.. Compared.Select(title => set.Get(title))];
         await using var others = await run.StartWorkersAsync(participants.Length);
 
         foreach (var (name, holder) in new[] { (HeldHere, "here"), (HeldElsewhere, "elsewhere") })
         {
-            foreach (var workers in run.Options.Workers ?? UsualWorkers)
+            foreach (var workers in run.Options.Workers ?? DefaultWorkers)
             {
                 // Reacquire the locks for each case, because the raw lock isn't renewed.
                 var held = new List<IAsyncDisposable>();
                 foreach (var participant in participants)
                     held.Add(await participant.AcquireAsync(HeldHere, run.Stop));
-                await others.AskAllAsync<AcquiredReply>(other => new AcquireRequest(HeldElsewhere, participants[other].Name));
+                await others.SendToAllAsync<AcquiredReply>(other => new AcquireRequest(HeldElsewhere, participants[other].Name));
 
                 yield return await MeasureAsync(run, redis, participants, workers, name, holder);
 
                 foreach (var hold in held)
                     await hold.DisposeAsync();
-                await others.AskAllAsync<ReleasedReply>(_ => new ReleaseRequest(TimeSpan.Zero));
+                await others.SendToAllAsync<ReleasedReply>(_ => new ReleaseRequest(TimeSpan.Zero));
             }
         }
     }
@@ -53,14 +53,14 @@ internal sealed class RefuseScenario : IScenario
         BenchmarkRun run, RedisClient redis, IReadOnlyList<IWaitingParticipant> participants, int workers, string name, string holder)
     {
         var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
-        var rounds = await run.AlternateAsync([.. participants.Select(TurnOf)]);
+        var rounds = await run.AlternateAsync([.. participants.Select(CreateTurn)]);
 
         var measurement = new Measurement(Name, $"{(workers == 1 ? "1 worker" : $"{workers} workers")}, held {holder}", "refusals/s");
         foreach (var (participant, results) in participants.Zip(rounds))
             measurement.Add(participant.Name, [.. results.Select(result => result.Load)], ("commands", results.Median(result => result.Commands)));
         return measurement;
 
-        Func<Task<(LoadResult Load, double Commands)>> TurnOf(IWaitingParticipant participant)
+        Func<Task<(LoadResult Load, double Commands)>> CreateTurn(IWaitingParticipant participant)
         {
             var work = participant.Prepare([name], areFree: false);
             return async () =>

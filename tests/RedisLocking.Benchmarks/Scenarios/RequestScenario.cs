@@ -13,14 +13,14 @@ internal sealed class RequestScenario : IScenario
 {
     private const int TurnsInRound = 5;
 
-    private static readonly int[] UsualWorkers = [1, 64];
+    private static readonly int[] DefaultWorkers = [1, 64];
     private static readonly int[] UploadClients = [1, 16];
 
     public string Name => "request";
 
     public string Summary => "what a lock or an idempotency key adds to a request of ASP.NET Core";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(200);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(200);
 
     public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
         run.Network is { Endpoint: var far } ? RunAsync(run, run.Endpoint, "").Concat(RunAsync(run, far, "network, ")) : RunAsync(run, run.Endpoint, "");
@@ -28,16 +28,16 @@ internal sealed class RequestScenario : IScenario
     private async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run, string server, string way)
     {
         await using var redis = await RedisClient.OpenAsync(server);
-        await using var locks = redis.Provide(run.KeyPrefix);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
         await using var app = await RequestApp.StartAsync(locks, redis, run.KeyPrefix);
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
-        foreach (var workers in run.Options.Workers ?? UsualWorkers)
+        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
             yield return await MeasureAsync(run, http, way, workers, RequestApp.Minimal);
 
         // IdempotentAPI blocks a thread for each release. A starved pool would be measured in its place.
         ThreadPool.GetMinThreads(out var usual, out var ofPorts);
-        foreach (var workers in run.Options.Workers ?? UsualWorkers)
+        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
         {
             ThreadPool.SetMinThreads(usual + workers, ofPorts);
             yield return await MeasureAsync(run, http, "controller, " + way, workers, RequestApp.Actions);

@@ -18,16 +18,16 @@ internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPag
         await progress.WriteLineAsync(description);
 
         var times = new List<string>();
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         var isComplete = true;
         foreach (var scenario in scenarios)
         {
-            var scenarioBegan = Stopwatch.GetTimestamp();
+            var scenarioStartedAt = Stopwatch.GetTimestamp();
             isComplete &= await TryRunAsync(scenario, description);
-            times.Add($"{scenario.Name} {Seconds(scenarioBegan)}");
+            times.Add($"{scenario.Name} {Seconds(scenarioStartedAt)}");
         }
 
-        await progress.WriteLineAsync($"Measured in {Seconds(began)}: {string.Join(", ", times)}.");
+        await progress.WriteLineAsync($"Measured in {Seconds(startedAt)}: {string.Join(", ", times)}.");
         return isComplete;
     }
 

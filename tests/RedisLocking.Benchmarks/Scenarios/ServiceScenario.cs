@@ -10,23 +10,23 @@ namespace RedisLocking.Benchmarks.Scenarios;
 internal sealed class ServiceScenario : IScenario
 {
     private const int Waiting = 1_000;
-    private static readonly int[] UsualWorkers = [1, 64];
+    private static readonly int[] DefaultWorkers = [1, 64];
 
     public string Name => "service";
 
     public string Summary => "acquire and release through the lock service over HTTP";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(65);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(65);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        await using var locks = redis.Provide(run.KeyPrefix);
+        await using var locks = redis.CreateProvider(run.KeyPrefix);
         await using var service = await ServiceProcess.StartAsync(run.Endpoint, run.KeyPrefix);
         await using var etcdServer = await EtcdServer.TryStartAsync(run.Stop);
         using var etcd = etcdServer is null ? null : new EtcdLocks(etcdServer.Address);
 
-        foreach (var workers in run.Options.Workers ?? UsualWorkers)
+        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
         {
             yield return await CompareAsync(
                 run, workers == 1 ? "1 client" : $"{workers} clients", workers,
@@ -45,11 +45,11 @@ internal sealed class ServiceScenario : IScenario
 
     private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task>? Pair)[] candidates)
     {
-        var compared = Array.FindAll(candidates, one => one.Pair is not null);
-        var rounds = await run.AlternateAsync([.. compared.Select(one => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, one.Pair!)))]);
+        var compared = Array.FindAll(candidates, candidate => candidate.Pair is not null);
+        var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, candidate.Pair!)))]);
         var measurement = new Measurement(Name, title, "pairs/s");
-        foreach (var (one, turns) in compared.Zip(rounds))
-            measurement = measurement.Add(one.Name, turns.Select(turn => turn.PerSecond));
+        foreach (var (candidate, turns) in compared.Zip(rounds))
+            measurement = measurement.Add(candidate.Name, turns.Select(turn => turn.PerSecond));
         return measurement;
     }
 

@@ -13,7 +13,7 @@ internal sealed class StartupScenario : IScenario
 
     public string Summary => "CPU time to start an application with 500 endpoints";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(40);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(40);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {

@@ -24,23 +24,23 @@ internal static class WatchDelays
 
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.KeptVersions }, run.Stop);
         var first = await store.PutAsync(Key, 0, run.Stop);
-        await watchers[0].AskAsync<DoneReply>(new WatchStoreRequest(prefix, Key, first.ModifyRevision));
+        await watchers[0].SendAsync<DoneReply>(new WatchStoreRequest(prefix, Key, first.ModifyRevision));
         List<(string Name, Func<Task<TimeSpan>> Sample)> compared =
             [("watch of the store", () => ChangeAsync(watchers[0], async () => await store.PutAsync(Key, 1), run.Stop))];
         if (etcd is not null)
         {
-            await watchers[1].AskAsync<DoneReply>(new WatchEtcdRequest(etcdAddress!, Key));
+            await watchers[1].SendAsync<DoneReply>(new WatchEtcdRequest(etcdAddress!, Key));
             compared.Add(("watch of etcd", () => ChangeAsync(watchers[1], () => etcd.PutAsync(Key, "1", run.Stop), run.Stop)));
         }
 
-        compared.Add(("idle PING", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].AskAsync<PingReply>(new PingRequest(Idle))).Ticks)));
+        compared.Add(("idle PING", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].SendAsync<PingReply>(new PingRequest(Idle))).Ticks)));
 
         var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
-        var rounds = await run.AlternateAsync([.. compared.Select(one => (Func<Task<List<double>>>)(() => SampleAsync(one.Sample, turn)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<List<double>>>)(() => SampleAsync(candidate.Sample, turn)))]);
         await store.History.DisableAsync(run.Stop);
 
-        foreach (var (one, turns) in compared.Zip(rounds))
-            measurement.Add(one.Name, turns.Select(delays => delays.Median()), ("p99", turns.SelectMany(delays => delays).Percentile(0.99)));
+        foreach (var (candidate, turns) in compared.Zip(rounds))
+            measurement.Add(candidate.Name, turns.Select(delays => delays.Median()), ("p99", turns.SelectMany(delays => delays).Percentile(0.99)));
         return measurement;
     }
 
@@ -55,11 +55,11 @@ internal static class WatchDelays
     private static async Task<TimeSpan> ChangeAsync(WorkerProcess watcher, Func<Task> put, CancellationToken stop)
     {
         // Send the request before the pause, so that the watcher is idle again when the change arrives.
-        var arrival = watcher.AskAsync<ChangeReply>(new NextChangeRequest());
+        var arrival = watcher.SendAsync<ChangeReply>(new NextChangeRequest());
         await Task.Delay(Idle, stop);
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         await put();
-        var delay = Stopwatch.GetElapsedTime(began, (await arrival).At);
+        var delay = Stopwatch.GetElapsedTime(startedAt, (await arrival).At);
         return delay > TimeSpan.Zero ? delay : throw new InvalidOperationException("A watch reported a change before the put.");
     }
 }

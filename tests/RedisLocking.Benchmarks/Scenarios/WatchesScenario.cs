@@ -17,13 +17,13 @@ internal sealed class WatchesScenario : IScenario
     // At this interval, most changes are read individually, which is the worst case for traffic.
     private static readonly TimeSpan BetweenPuts = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(60);
 
     public string Name => "watches";
 
     public string Summary => "what Redis sends to 1,000 watches";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(15);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(15);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -77,7 +77,7 @@ internal sealed class WatchesScenario : IScenario
 
             foreach (var key in written.Where(key => ranges.Any(range => range.Contains(key))))
             {
-                if (!await arrived.WaitAsync(Patience, run.Stop))
+                if (!await arrived.WaitAsync(DeliveryTimeout, run.Stop))
                     throw new TimeoutException("The watches did not get all changes.");
             }
 

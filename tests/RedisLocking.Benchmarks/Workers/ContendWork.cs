@@ -10,17 +10,17 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
     // A timer can fire slightly early relative to the stopwatch.
     private static readonly TimeSpan TimerError = TimeSpan.FromMilliseconds(10);
 
-    private readonly IWaitingParticipant[] _ofKinds = [.. request.Kinds.Select(kind => participants.Get(request.Participant, kind))];
+    private readonly IWaitingParticipant[] _participantsByKind = [.. request.Kinds.Select(kind => participants.Get(request.Participant, kind))];
     private readonly long _end = SharedStart.Add(request.StartAt, request.Length);
 
-    public async Task<WorkerReply> RunAsync(CancellationToken ended)
+    public async Task<WorkerReply> RunAsync(CancellationToken cancellationToken)
     {
-        Record[] records = [.. Enumerable.Range(0, request.Waiters).Select(_ => new Record())];
+        WaiterStatistics[] records = [.. Enumerable.Range(0, request.Waiters).Select(_ => new WaiterStatistics())];
         using var work = request.Work > TimeSpan.Zero ? new DelayLine<TaskCompletionSource>(request.Work, done => done.SetResult()) : null;
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(ended);
-        over.CancelAfter(SharedStart.TimeUntil(_end) + TimerError);
-        await SharedStart.WaitAsync(request.StartAt, ended);
-        await Task.WhenAll(records.Select(record => Task.Run(() => TakeInTurnsAsync(record, work, over.Token), ended)));
+        using var turnOver = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        turnOver.CancelAfter(SharedStart.TimeUntil(_end) + TimerError);
+        await SharedStart.WaitAsync(request.StartAt, cancellationToken);
+        await Task.WhenAll(records.Select(record => Task.Run(() => RunWaiterAsync(record, work, turnOver.Token), cancellationToken)));
 
         return new ContendReply(
             records.Sum(record => record.Grants),
@@ -31,39 +31,39 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
     }
 
     // Waits are measured from the start of the turn to its end, so a starved waiter shows up in the longest wait.
-    private async Task TakeInTurnsAsync(Record record, DelayLine<TaskCompletionSource>? work, CancellationToken over)
+    private async Task RunWaiterAsync(WaiterStatistics record, DelayLine<TaskCompletionSource>? work, CancellationToken turnOver)
     {
-        for (var asked = request.StartAt; asked < _end; asked = Stopwatch.GetTimestamp())
+        for (var requestedAt = request.StartAt; requestedAt < _end; requestedAt = Stopwatch.GetTimestamp())
         {
-            var kind = Random.Shared.Next(_ofKinds.Length);
+            var kind = Random.Shared.Next(_participantsByKind.Length);
             IAsyncDisposable lease;
             try
             {
-                lease = await _ofKinds[kind].AcquireAsync(request.Name, over);
+                lease = await _participantsByKind[kind].AcquireAsync(request.Name, turnOver);
             }
-            catch (OperationCanceledException) when (over.IsCancellationRequested)
+            catch (OperationCanceledException) when (turnOver.IsCancellationRequested)
             {
-                record.AddWait(request.Kinds[kind], _end - asked);
+                record.AddWait(request.Kinds[kind], _end - requestedAt);
                 return;
             }
 
             await using (lease)
             {
-                var granted = Stopwatch.GetTimestamp();
-                record.AddWait(request.Kinds[kind], Math.Min(granted, _end) - asked);
-                record.Grants += granted < _end ? 1 : 0;
+                var acquiredAt = Stopwatch.GetTimestamp();
+                record.AddWait(request.Kinds[kind], Math.Min(acquiredAt, _end) - requestedAt);
+                record.Grants += acquiredAt < _end ? 1 : 0;
                 if (work is null)
                     continue;
 
                 var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 work.Add(done);
                 await done.Task;
-                record.Holds.Add(new RecordedHold(request.Kinds[kind], granted, Stopwatch.GetTimestamp()));
+                record.Holds.Add(new RecordedHold(request.Kinds[kind], acquiredAt, Stopwatch.GetTimestamp()));
             }
         }
     }
 
-    private sealed class Record
+    private sealed class WaiterStatistics
     {
         public long Grants { get; set; }
 

@@ -18,49 +18,49 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
 
     private bool IsRunning => Stopwatch.GetTimestamp() < _end;
 
-    public async Task<WorkerReply> RunAsync(CancellationToken ended)
+    public async Task<WorkerReply> RunAsync(CancellationToken cancellationToken)
     {
-        await using var locks = redis.Provide(keyPrefix, configure: options => options.Deadlocks = request.Options);
-        await SharedStart.WaitAsync(request.StartAt, ended);
+        await using var locks = redis.CreateProvider(keyPrefix, configure: options => options.Deadlocks = request.Options);
+        await SharedStart.WaitAsync(request.StartAt, cancellationToken);
         await Task.WhenAll(Enumerable.Range(0, request.Tasks).Select(_ => Task.Run(
             async () =>
             {
                 while (IsRunning)
-                    await TakePairAsync(locks, ended);
+                    await AcquirePairAsync(locks, cancellationToken);
             },
-            ended)));
+            cancellationToken)));
         return new DeadlockReply(_pairs, [.. _waits]);
     }
 
     // Both AcquireAsync calls must be in this method, because an async flow doesn't hold a lease that another async method acquired.
-    private async Task TakePairAsync(RedisLockProvider locks, CancellationToken ended)
+    private async Task AcquirePairAsync(RedisLockProvider locks, CancellationToken cancellationToken)
     {
         var first = Random.Shared.Next(request.Locks);
         var second = (first + Random.Shared.Next(1, request.Locks)) % request.Locks;
         int? held = null;
         var wanted = first;
-        var asked = Stopwatch.GetTimestamp();
+        var requestedAt = Stopwatch.GetTimestamp();
         ILockLease? firstLease = null;
         try
         {
-            firstLease = await locks.Mutex($"deadlock:{first}").AcquireAsync(request.Wait, ended);
-            await Task.Delay(Work, ended);
+            firstLease = await locks.Mutex($"deadlock:{first}").AcquireAsync(request.Wait, cancellationToken);
+            await Task.Delay(Work, cancellationToken);
             if (!IsRunning)
                 return;
 
             held = first;
             wanted = second;
-            asked = Stopwatch.GetTimestamp();
-            await using var secondLease = await locks.Mutex($"deadlock:{second}").AcquireAsync(request.Wait, ended);
+            requestedAt = Stopwatch.GetTimestamp();
+            await using var secondLease = await locks.Mutex($"deadlock:{second}").AcquireAsync(request.Wait, cancellationToken);
             Record(WaitOutcome.Granted);
-            await Task.Delay(Work, ended);
+            await Task.Delay(Work, cancellationToken);
             if (IsRunning)
                 Interlocked.Increment(ref _pairs);
         }
         catch (LockConflictException)
         {
             // Classify by elapsed time instead of exception type, so that the records don't depend on the deadlock detection.
-            Record(Stopwatch.GetElapsedTime(asked) < request.Wait - TimerError ? WaitOutcome.Interrupted : WaitOutcome.TimedOut);
+            Record(Stopwatch.GetElapsedTime(requestedAt) < request.Wait - TimerError ? WaitOutcome.Interrupted : WaitOutcome.TimedOut);
         }
         finally
         {
@@ -69,6 +69,6 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
                 await firstLease.DisposeAsync();
         }
 
-        void Record(WaitOutcome outcome) => _waits.Enqueue(new RecordedWait(held, wanted, asked, Stopwatch.GetTimestamp(), outcome));
+        void Record(WaitOutcome outcome) => _waits.Enqueue(new RecordedWait(held, wanted, requestedAt, Stopwatch.GetTimestamp(), outcome));
     }
 }

@@ -16,7 +16,7 @@ internal sealed class IdleWork(ILockProvider locks)
     private long _heapBefore;
 
     /// <summary>Returns the lock name for the holder or waiter with the specified index.</summary>
-    public static string NameOf(Awaited awaited, int index) => awaited == Awaited.DistinctLocks ? $"idle:{index}" : "idle";
+    public static string GetName(Awaited awaited, int index) => awaited == Awaited.DistinctLocks ? $"idle:{index}" : "idle";
 
     /// <summary>Acquires a lock or leadership. Holders and waiters both use this method.</summary>
     public static async Task<IAsyncDisposable> AcquireAsync(ILockProvider locks, Awaited awaited, string name, CancellationToken stop) => awaited switch
@@ -27,28 +27,28 @@ internal sealed class IdleWork(ILockProvider locks)
         _ => throw new InvalidDataException($"{awaited} is not a supported lock kind."),
     };
 
-    public async Task<WorkerReply> BeginAsync(BeginWaitingRequest request, CancellationToken ended)
+    public async Task<WorkerReply> BeginAsync(BeginWaitingRequest request, CancellationToken cancellationToken)
     {
         // Warm up first, so that one-time allocations aren't attributed to the waiters.
-        await TakeFreeLocksAsync(TimeSpan.FromMilliseconds(10), ended);
-        _names = [.. Enumerable.Range(0, request.Waiters).Select(index => NameOf(request.Awaited, index))];
+        await MeasureFreeLocksAsync(TimeSpan.FromMilliseconds(10), cancellationToken);
+        _names = [.. Enumerable.Range(0, request.Waiters).Select(index => GetName(request.Awaited, index))];
         _heapBefore = GC.GetTotalMemory(forceFullCollection: true);
-        _waiters = Array.ConvertAll(_names, name => AcquireAsync(locks, request.Awaited, name, ended));
+        _waiters = Array.ConvertAll(_names, name => AcquireAsync(locks, request.Awaited, name, cancellationToken));
         return new DoneReply();
     }
 
-    public WorkerReply Weigh() => new NumberReply(GC.GetTotalMemory(forceFullCollection: true) - _heapBefore);
+    public WorkerReply MeasureHeapGrowth() => new NumberReply(GC.GetTotalMemory(forceFullCollection: true) - _heapBefore);
 
-    public async Task<WorkerReply> TakeFreeLocksAsync(TimeSpan length, CancellationToken ended) =>
-        new NumberReply((await Load.RunAsync(workers: 1, length, (_, clock) => _takeFreeLocks(clock), ended)).PerSecond);
+    public async Task<WorkerReply> MeasureFreeLocksAsync(TimeSpan length, CancellationToken cancellationToken) =>
+        new NumberReply((await Load.RunAsync(workers: 1, length, (_, clock) => _takeFreeLocks(clock), cancellationToken)).PerSecond);
 
-    public async Task<WorkerReply> ServeAsync(CancellationToken ended)
+    public async Task<WorkerReply> ServeAsync(CancellationToken cancellationToken)
     {
         Task[] served = [.. _waiters.Select(async waiter => await (await waiter).DisposeAsync())];
         // A waiter that fails or times out is left out of the count.
-        await Task.WhenAll(served).WaitAsync(Worker.LongestWait, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (served.FirstOrDefault(one => one.IsFaulted) is { Exception.InnerException: { } failure })
+        await Task.WhenAll(served).WaitAsync(Worker.MaxWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (served.FirstOrDefault(task => task.IsFaulted) is { Exception.InnerException: { } failure })
             await Console.Error.WriteLineAsync($"  A waiter failed: {failure.Message}");
-        return new NumberReply(served.Count(one => one.IsCompletedSuccessfully));
+        return new NumberReply(served.Count(task => task.IsCompletedSuccessfully));
     }
 }

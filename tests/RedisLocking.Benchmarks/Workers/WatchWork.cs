@@ -13,7 +13,7 @@ internal sealed class WatchWork
     /// <summary>Gets a task that completes when the watch has stopped and closed its client.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;
 
-    public WorkerReply Start(RedisClient redis, WatchStoreRequest request, CancellationToken ended)
+    public WorkerReply Start(RedisClient redis, WatchStoreRequest request, CancellationToken cancellationToken)
     {
         Completion = WatchAsync();
         return new DoneReply();
@@ -21,25 +21,25 @@ internal sealed class WatchWork
         async Task WatchAsync()
         {
             await using var store = redis.OpenStore(request.KeyPrefix);
-            await RecordAsync(store.WatchAsync<int>(KeyRange.Key(request.Key), request.After, ended).Select(_ => Stopwatch.GetTimestamp()));
+            await RecordAsync(store.WatchAsync<int>(KeyRange.Key(request.Key), request.After, cancellationToken).Select(_ => Stopwatch.GetTimestamp()));
         }
     }
 
-    public async Task<WorkerReply> StartAsync(WatchEtcdRequest request, CancellationToken ended)
+    public async Task<WorkerReply> StartAsync(WatchEtcdRequest request, CancellationToken cancellationToken)
     {
         Completion = WatchAsync();
         // The first message confirms the watch.
-        await NextAsync(ended);
+        await NextAsync(cancellationToken);
         return new DoneReply();
 
         async Task WatchAsync()
         {
             using var etcd = new EtcdClient(request.Address);
-            await RecordAsync(etcd.WatchAsync(request.Key, ended));
+            await RecordAsync(etcd.WatchAsync(request.Key, cancellationToken));
         }
     }
 
-    public async Task<WorkerReply> NextAsync(CancellationToken ended) => new ChangeReply(await _arrivals.Reader.ReadAsync(ended));
+    public async Task<WorkerReply> NextAsync(CancellationToken cancellationToken) => new ChangeReply(await _arrivals.Reader.ReadAsync(cancellationToken));
 
     private async Task RecordAsync(IAsyncEnumerable<long> times)
     {

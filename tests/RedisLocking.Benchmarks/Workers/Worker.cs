@@ -9,7 +9,7 @@ namespace RedisLocking.Benchmarks.Workers;
 /// <summary>Holds the state of a worker process and handles its requests.</summary>
 internal sealed class Worker : IAsyncDisposable
 {
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly CountingTime _time = new();
     private readonly WatchWork _watch = new();
@@ -23,23 +23,23 @@ internal sealed class Worker : IAsyncDisposable
 
     private RedisClient Redis => _redis ?? throw new InvalidOperationException("The first request must be a ConnectRequest.");
 
-    public Task<WorkerReply> AnswerAsync(WorkerRequest request, CancellationToken ended) => request switch
+    public Task<WorkerReply> HandleAsync(WorkerRequest request, CancellationToken cancellationToken) => request switch
     {
         ConnectRequest connect => ConnectAsync(connect),
-        AcquireRequest acquire => AcquireAsync(acquire, ended),
-        ReleaseRequest release => ReleaseAsync(release.After, ended),
-        PingRequest ping => PingAsync(ping.After, ended),
+        AcquireRequest acquire => AcquireAsync(acquire, cancellationToken),
+        ReleaseRequest release => ReleaseAsync(release.After, cancellationToken),
+        PingRequest ping => PingAsync(ping.After, cancellationToken),
         CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
-        ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(ended),
-        BeginWaitingRequest begin => (_idle = new IdleWork(_locks!)).BeginAsync(begin, ended),
-        WeighWaitersRequest => Task.FromResult(_idle!.Weigh()),
-        FreeLocksRequest free => _idle!.TakeFreeLocksAsync(free.Length, ended),
-        ServeWaitersRequest => _idle!.ServeAsync(ended),
-        HoldRequest hold => new HoldWork(Redis, _locks!, _raw!, _keyPrefix, _time).RunAsync(hold, ended),
-        WatchStoreRequest watch => Task.FromResult(_watch.Start(Redis, watch, ended)),
-        WatchEtcdRequest watch => _watch.StartAsync(watch, ended),
-        NextChangeRequest => _watch.NextAsync(ended),
-        DeadlockRequest deadlock => new DeadlockWork(Redis, _keyPrefix, deadlock).RunAsync(ended),
+        ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(cancellationToken),
+        BeginWaitingRequest begin => (_idle = new IdleWork(_locks!)).BeginAsync(begin, cancellationToken),
+        WeighWaitersRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
+        FreeLocksRequest free => _idle!.MeasureFreeLocksAsync(free.Length, cancellationToken),
+        ServeWaitersRequest => _idle!.ServeAsync(cancellationToken),
+        HoldRequest hold => new HoldWork(Redis, _locks!, _raw!, _keyPrefix, _time).RunAsync(hold, cancellationToken),
+        WatchStoreRequest watch => Task.FromResult(_watch.Start(Redis, watch, cancellationToken)),
+        WatchEtcdRequest watch => _watch.StartAsync(watch, cancellationToken),
+        NextChangeRequest => _watch.NextAsync(cancellationToken),
+        DeadlockRequest deadlock => new DeadlockWork(Redis, _keyPrefix, deadlock).RunAsync(cancellationToken),
         _ => throw new InvalidDataException($"{request} is not a supported request."),
     };
 
@@ -68,30 +68,30 @@ internal sealed class Worker : IAsyncDisposable
         _keyPrefix = request.KeyPrefix;
         _redis = await RedisClient.OpenAsync(request.Endpoint);
         _raw = await RawLock.LoadAsync(_redis);
-        _locks = request.Quorum is { } servers ? FiveServers.Open(servers) : _redis.Provide(request.KeyPrefix, _time);
+        _locks = request.Quorum is { } servers ? FiveServers.Open(servers) : _redis.CreateProvider(request.KeyPrefix, _time);
         _participants = await ParticipantSet.OpenAsync(_redis, _locks, request.KeyPrefix);
         return new DoneReply();
     }
 
-    private async Task<WorkerReply> AcquireAsync(AcquireRequest request, CancellationToken ended)
+    private async Task<WorkerReply> AcquireAsync(AcquireRequest request, CancellationToken cancellationToken)
     {
-        var askedAt = Stopwatch.GetTimestamp();
-        _held = await _participants!.Get(request.Participant).AcquireAsync(request.Name, ended);
-        return new AcquiredReply(askedAt, Stopwatch.GetTimestamp());
+        var requestedAt = Stopwatch.GetTimestamp();
+        _held = await _participants!.Get(request.Participant).AcquireAsync(request.Name, cancellationToken);
+        return new AcquiredReply(requestedAt, Stopwatch.GetTimestamp());
     }
 
-    private async Task<WorkerReply> ReleaseAsync(TimeSpan after, CancellationToken ended)
+    private async Task<WorkerReply> ReleaseAsync(TimeSpan after, CancellationToken cancellationToken)
     {
-        await Task.Delay(after, ended);
+        await Task.Delay(after, cancellationToken);
         var calledAt = Stopwatch.GetTimestamp();
         await _held!.DisposeAsync();
         _held = null;
         return new ReleasedReply(calledAt);
     }
 
-    private async Task<WorkerReply> PingAsync(TimeSpan after, CancellationToken ended)
+    private async Task<WorkerReply> PingAsync(TimeSpan after, CancellationToken cancellationToken)
     {
-        await Task.Delay(after, ended);
+        await Task.Delay(after, cancellationToken);
         var sentAt = Stopwatch.GetTimestamp();
         await Redis.Database.PingAsync();
         return new PingReply(Stopwatch.GetTimestamp() - sentAt);

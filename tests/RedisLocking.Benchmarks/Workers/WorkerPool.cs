@@ -16,7 +16,7 @@ internal sealed class WorkerPool : IAsyncDisposable
         var pool = new WorkerPool([.. Enumerable.Range(0, processes).Select(_ => WorkerProcess.Start(stop))]);
         try
         {
-            await pool.AskAllAsync<DoneReply>(_ => connect);
+            await pool.SendToAllAsync<DoneReply>(_ => connect);
             return pool;
         }
         catch
@@ -27,9 +27,9 @@ internal sealed class WorkerPool : IAsyncDisposable
     }
 
     /// <summary>Sends a request to each of the first <paramref name="processes"/> workers, or to all by default, and returns their replies.</summary>
-    public Task<TReply[]> AskAllAsync<TReply>(Func<int, WorkerRequest> request, int? processes = null, TimeSpan takes = default)
+    public Task<TReply[]> SendToAllAsync<TReply>(Func<int, WorkerRequest> request, int? processes = null, TimeSpan expectedDuration = default)
         where TReply : WorkerReply =>
-        Task.WhenAll(_workers.Take(processes ?? _workers.Length).Select((worker, index) => worker.AskAsync<TReply>(request(index), takes)));
+        Task.WhenAll(_workers.Take(processes ?? _workers.Length).Select((worker, index) => worker.SendAsync<TReply>(request(index), expectedDuration)));
 
     public async ValueTask DisposeAsync()
     {

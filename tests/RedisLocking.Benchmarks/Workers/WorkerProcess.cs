@@ -5,7 +5,7 @@ namespace RedisLocking.Benchmarks.Workers;
 /// <summary>Runs another copy of this program as a worker. The worker exits when its input closes, so it never outlives this process.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(90);
 
     private readonly Process _process;
     private readonly CancellationToken _stop;
@@ -29,13 +29,13 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     /// <summary>Sends a request and waits for its reply. Only one request can be pending.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="takes">The expected duration. The call times out 90 seconds after that.</param>
-    public async Task<TReply> AskAsync<TReply>(WorkerRequest request, TimeSpan takes = default)
+    /// <param name="expectedDuration">The expected duration. The call times out 90 seconds after that.</param>
+    public async Task<TReply> SendAsync<TReply>(WorkerRequest request, TimeSpan expectedDuration = default)
         where TReply : WorkerReply
     {
         await _process.StandardInput.WriteLineAsync(WorkerLine.Write(request));
         await _process.StandardInput.FlushAsync(_stop);
-        var line = await _process.StandardOutput.ReadLineAsync(_stop).AsTask().WaitAsync(takes + Patience, _stop)
+        var line = await _process.StandardOutput.ReadLineAsync(_stop).AsTask().WaitAsync(expectedDuration + ReplyTimeout, _stop)
             ?? throw new InvalidOperationException($"A worker process exited while handling {request}.");
         return WorkerLine.Read<WorkerReply>(line) switch
         {
@@ -50,7 +50,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
         try
         {
             _process.StandardInput.Close();
-            await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience, CancellationToken.None);
+            await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(ReplyTimeout, CancellationToken.None);
         }
         catch (Exception gone) when (gone is TimeoutException or IOException)
         {

@@ -11,14 +11,14 @@ internal static class WorkerProgram
     public static async Task RunAsync(TextReader input, TextWriter output)
     {
         // The input closes when the parent process finishes or crashes, which cancels any running request.
-        using var ended = new CancellationTokenSource();
+        using var inputClosed = new CancellationTokenSource();
         var requests = Channel.CreateUnbounded<WorkerRequest>();
-        var reading = ReadAsync(input, requests.Writer, ended);
+        var reading = ReadAsync(input, requests.Writer, inputClosed);
 
         await using var worker = new Worker();
         await foreach (var request in requests.Reader.ReadAllAsync())
         {
-            var reply = await AnswerAsync(worker, request, ended.Token);
+            var reply = await HandleAsync(worker, request, inputClosed.Token);
             await output.WriteLineAsync(WorkerLine.Write(reply));
             await output.FlushAsync();
         }
@@ -26,7 +26,7 @@ internal static class WorkerProgram
         await reading;
     }
 
-    private static async Task ReadAsync(TextReader input, ChannelWriter<WorkerRequest> requests, CancellationTokenSource ended)
+    private static async Task ReadAsync(TextReader input, ChannelWriter<WorkerRequest> requests, CancellationTokenSource inputClosed)
     {
         // Reading console input blocks a thread even with the async methods, so use a dedicated thread.
         await Task.Factory.StartNew(
@@ -36,15 +36,15 @@ internal static class WorkerProgram
                     requests.TryWrite(WorkerLine.Read<WorkerRequest>(line));
             },
             TaskCreationOptions.LongRunning);
-        await ended.CancelAsync();
+        await inputClosed.CancelAsync();
         requests.Complete();
     }
 
-    private static async Task<WorkerReply> AnswerAsync(Worker worker, WorkerRequest request, CancellationToken ended)
+    private static async Task<WorkerReply> HandleAsync(Worker worker, WorkerRequest request, CancellationToken inputClosed)
     {
         try
         {
-            return await worker.AnswerAsync(request, ended);
+            return await worker.HandleAsync(request, inputClosed);
         }
         catch (Exception failure)
         {

@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.Administration;
 public abstract partial class AdministrationContract<TFixture>
 {
     [Fact]
-    public async Task A_lock_that_nobody_holds_is_not_taken_away()
+    public async Task Forced_release_of_a_free_lock_returns_null()
     {
         (await Administration.ForceReleaseAsync("document:42").WithPatience()).ShouldBeNull();
         (await NamesAsync("")).ShouldBeEmpty();
@@ -14,7 +14,7 @@ public abstract partial class AdministrationContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task Who_holds_a_lock_that_is_taken_away_has_lost_it_and_its_token_is_overtaken(HeldAs kind)
+    public async Task Forced_release_revokes_the_lease_and_issues_a_greater_token(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada", Ttl = TimeSpan.FromSeconds(10) })
             .AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -28,13 +28,13 @@ public abstract partial class AdministrationContract<TFixture>
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("is lost: an administrator");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await lease.DisposeAsync();
-        await using var next = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         next.FencingToken.ShouldBeGreaterThan(forced.FencingToken);
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task A_detached_lease_that_is_taken_away_has_ended_and_so_has_who_holds_it(HeldAs kind)
+    public async Task Forced_release_revokes_a_detached_lease_and_the_leases_that_hold_it(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = Locks.Attach(await lease.DetachAsync(TimeSpan.FromSeconds(10)).WithPatience());
@@ -51,16 +51,16 @@ public abstract partial class AdministrationContract<TFixture>
         (await detached.RenewAsync().WithPatience()).ShouldBeFalse();
         (await detached.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithPatience());
-        await using var next = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         next.FencingToken.ShouldBeGreaterThan(forced.FencingToken);
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task Who_waits_is_let_in_and_is_not_taken_the_lock_from(HeldAs kind)
+    public async Task Waiter_acquires_the_lock_after_a_forced_release_and_keeps_it(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await Administration.FindAsync("document:42").WithPatience()) is { Waiters: 1 }, "one waits");
 
         var forced = (await Administration.ForceReleaseAsync("document:42").WithPatience()).ShouldNotBeNull();
@@ -77,7 +77,7 @@ public abstract partial class AdministrationContract<TFixture>
     [Theory]
     [InlineData(HeldAs.Reader)]
     [InlineData(HeldAs.Permit)]
-    public async Task All_its_holders_lose_it(HeldAs kind)
+    public async Task Forced_release_revokes_all_readers_or_permits(HeldAs kind)
     {
         var leases = new List<ILockLease>();
         for (var holder = 0; holder < 3; holder++)
@@ -104,10 +104,10 @@ public abstract partial class AdministrationContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_lock_that_is_taken_from_one_lease_is_not_taken_from_the_next(HeldAs kind)
+    public async Task Forced_release_of_a_specific_lease_does_not_affect_the_next_holder(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await Administration.FindAsync("document:42").WithPatience()) is { Waiters: 1 }, "one waits");
         (await Administration.ForceReleaseFromAsync("document:42", lease.LeaseId + "x").WithPatience()).ShouldBeNull();
         lease.ThrowIfLost();
@@ -123,7 +123,7 @@ public abstract partial class AdministrationContract<TFixture>
     }
 
     [Fact]
-    public async Task A_reader_that_waits_to_become_the_writer_is_told_that_it_has_lost()
+    public async Task Forced_release_fails_a_pending_upgrade()
     {
         var reader = (IReadWriteLease)await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var other = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.Administration;
 public abstract partial class AdministrationContract<TFixture>
 {
     [Fact]
-    public async Task All_held_locks_are_on_the_pages()
+    public async Task Paged_listing_includes_all_held_locks()
     {
         var names = Enumerable.Range(0, 250).Select(number => $"document:{number}").ToList();
         foreach (var name in names)
@@ -19,7 +19,7 @@ public abstract partial class AdministrationContract<TFixture>
         do
         {
             var page = await OtherAdministration.ListAsync("document:", cursor, size: 20).WithPatience();
-            found.UnionWith(page.Locks.Select(one => one.Name.Value));
+            found.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
         }
         while (cursor is not null);
@@ -31,7 +31,7 @@ public abstract partial class AdministrationContract<TFixture>
     }
 
     [Fact]
-    public async Task A_listed_lock_says_what_a_look_at_it_says()
+    public async Task Listed_lock_includes_its_type_holders_and_permits()
     {
         await using var writer = await Locks.WriteLock("catalog", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var permit = await Locks.Semaphore("smtp", 7).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -40,29 +40,29 @@ public abstract partial class AdministrationContract<TFixture>
 
         page.Next.ShouldBeNull();
         page.Locks.Count.ShouldBe(2);
-        var catalog = page.Locks.Single(one => one.Name == "catalog");
+        var catalog = page.Locks.Single(info => info.Name == "catalog");
         (catalog.Type, catalog.HolderCount, catalog.Permits).ShouldBe((LockType.ReadWrite, 1, null));
         (catalog.Holders.ShouldHaveSingleItem().Owner, catalog.Holders[0].Mode, catalog.Holders[0].LeaseId).ShouldBe(("ada", LockMode.Write, writer.LeaseId));
-        var smtp = page.Locks.Single(one => one.Name == "smtp");
+        var smtp = page.Locks.Single(info => info.Name == "smtp");
         (smtp.Type, smtp.HolderCount, smtp.Permits).ShouldBe((LockType.Semaphore, 1, 7));
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task The_locks_that_somebody_waits_for_can_be_listed_alone(HeldAs kind)
+    public async Task ListWaitedForAsync_returns_only_locks_that_have_waiters(HeldAs kind)
     {
         await using var idle = await Locks.Mutex("document:41").AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Administration.ListWaitedForAsync().WithPatience()).Locks.ShouldBeEmpty();
         using var cancellation = new CancellationTokenSource();
-        var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         IReadOnlyList<LockInfo> found = [];
         await Eventually.BecomesTrueAsync(
             async () => (found = (await Administration.ListWaitedForAsync().WithPatience()).Locks).Count > 0, "the lock is listed");
 
-        var one = found.ShouldHaveSingleItem();
-        (one.Name.Value, one.HolderCount, one.Waiters).ShouldBe(("document:42", 1, 1));
+        var info = found.ShouldHaveSingleItem();
+        (info.Name.Value, info.HolderCount, info.Waiters).ShouldBe(("document:42", 1, 1));
         (await Administration.ListWaitedForAsync("document:42").WithPatience()).Locks.Count.ShouldBe(1);
         (await Administration.ListWaitedForAsync("order:").WithPatience()).Locks.ShouldBeEmpty();
         await cancellation.CancelAsync();
@@ -70,7 +70,7 @@ public abstract partial class AdministrationContract<TFixture>
     }
 
     [Fact]
-    public async Task No_character_of_a_prefix_has_a_meaning()
+    public async Task Listing_prefix_is_matched_literally()
     {
         const string odd = "a*b[c]?\\";
         foreach (var name in new[] { odd, odd + "d", "aXb[c]?\\", "axbc?", "abcd", "a*bcX\\" })
@@ -91,7 +91,7 @@ public abstract partial class AdministrationContract<TFixture>
     [InlineData("abcd")]
     [InlineData("-1")]
     [InlineData("99999999999999999999999999")]
-    public async Task A_cursor_that_no_page_gave_is_refused(string cursor) =>
+    public async Task Listing_rejects_an_invalid_cursor(string cursor) =>
         (await Should.ThrowAsync<ArgumentException>(async () => await Administration.ListAsync(cursor: cursor))).ParamName.ShouldBe("cursor");
 
     [Theory]
@@ -99,11 +99,11 @@ public abstract partial class AdministrationContract<TFixture>
     [InlineData(-1)]
     [InlineData(0)]
     [InlineData(1_001)]
-    public async Task A_page_has_1_to_1000_locks(int size) =>
+    public async Task Listing_rejects_a_page_size_outside_1_to_1000(int size) =>
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Administration.ListAsync(size: size))).ParamName.ShouldBe("size");
 
     [Fact]
-    public async Task Locks_that_come_and_go_do_not_hide_those_that_stay()
+    public async Task Listing_finds_long_held_locks_while_other_locks_are_acquired_and_released()
     {
         var staying = Enumerable.Range(0, 60).Select(number => $"stays:{number}").ToList();
         foreach (var name in staying)
@@ -114,7 +114,7 @@ public abstract partial class AdministrationContract<TFixture>
         for (var round = 0; round == 0 || cursor is not null; round++)
         {
             var page = await Administration.ListAsync(cursor: cursor, size: 10).WithPatience();
-            found.AddRange(page.Locks.Select(one => one.Name.Value));
+            found.AddRange(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
             await (await OtherLocks.Mutex($"goes:{round}").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
             await OtherLocks.Mutex($"comes:{round}").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -126,8 +126,8 @@ public abstract partial class AdministrationContract<TFixture>
     private async Task<List<string>> NamesAsync(string prefix)
     {
         var names = new HashSet<string>(StringComparer.Ordinal); // A store can return a lock twice.
-        await foreach (var one in Administration.ListAllAsync(prefix))
-            names.Add(one.Name.Value);
+        await foreach (var info in Administration.ListAllAsync(prefix))
+            names.Add(info.Name.Value);
         return [.. names];
     }
 }

@@ -13,7 +13,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     private static readonly TimeSpan LongTtl = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public async Task A_free_lock_is_nothing_to_look_at()
+    public async Task FindAsync_returns_null_for_a_free_lock()
     {
         (await Administration.FindAsync("document:42").WithPatience()).ShouldBeNull();
         await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
@@ -25,7 +25,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     [InlineData(HeldAs.Reader, LockType.ReadWrite, LockMode.Read, null)]
     [InlineData(HeldAs.Writer, LockType.ReadWrite, LockMode.Write, null)]
     [InlineData(HeldAs.Permit, LockType.Semaphore, null, 1)]
-    public async Task A_held_lock_shows_who_holds_it_how_and_how_long(HeldAs kind, LockType type, LockMode? mode, int? permits)
+    public async Task FindAsync_reports_the_holder_mode_and_expiration_of_a_held_lock(HeldAs kind, LockType type, LockMode? mode, int? permits)
     {
         var options = new LeaseOptions { Owner = "ada", Ttl = LongTtl };
         var lease = await Locks.Lock(kind, "document:42", options).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -54,7 +54,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Holders_that_end_first_are_named_first()
+    public async Task Holders_are_listed_in_order_of_expiration()
     {
         await using var hours = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var minutes = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
@@ -70,7 +70,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task No_more_than_100_holders_are_named_and_all_are_counted()
+    public async Task At_most_100_holders_are_listed_but_all_are_counted()
     {
         for (var holder = 0; holder < 103; holder++)
             await Locks.Semaphore("smtp", 200).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -85,11 +85,11 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
 
     [Theory]
     [OfferedKinds]
-    public async Task Those_that_wait_are_counted_and_named(HeldAs kind)
+    public async Task FindAsync_counts_and_lists_the_waiters(HeldAs kind)
     {
         await using var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
-        var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         LockInfo? seen = null;
         await Eventually.BecomesTrueAsync(
@@ -103,8 +103,8 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     }
 
     [Theory]
-    [MemberData(nameof(OddTexts.Names), MemberType = typeof(OddTexts))]
-    public async Task Every_name_is_found_listed_detached_and_taken_away_as_it_is(string name)
+    [MemberData(nameof(UnusualStrings.Names), MemberType = typeof(UnusualStrings))]
+    public async Task Name_with_special_characters_is_found_listed_detached_and_force_released_unchanged(string name)
     {
         var handle = await (await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
         OtherLocks.Attach(handle).Name.ShouldBe(new LockName(name));
@@ -118,7 +118,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Nothing_is_done_without_a_name_or_after_being_cancelled()
+    public async Task Administration_rejects_null_arguments_and_canceled_tokens()
     {
         var cancelled = new CancellationToken(canceled: true);
         await using var lease = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -11,12 +11,12 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [InlineData(2, 1)]
     [InlineData(2, 2)]
     [InlineData(7, 2)]
-    public async Task A_cycle_whose_waits_begin_together_has_one_victim(int length, int providers)
+    public async Task Cycle_whose_waits_start_together_has_one_victim(int length, int providers)
     {
-        ILockProvider ProviderOf(int flow) => flow % providers == 0 ? Locks : OtherLocks;
-        var flows = await Task.WhenAll(Enumerable.Range(0, length).Select(index => HoldAsync(ProviderOf(index).Mutex($"lock:{index}"))));
+        ILockProvider GetProvider(int flow) => flow % providers == 0 ? Locks : OtherLocks;
+        var flows = await Task.WhenAll(Enumerable.Range(0, length).Select(index => HoldAsync(GetProvider(index).Mutex($"lock:{index}"))));
 
-        var victims = await VictimsAsync([.. flows.Select((flow, index) => FinishAsync(flow, ProviderOf(index).Mutex($"lock:{(index + 1) % length}")))]);
+        var victims = await VictimsAsync([.. flows.Select((flow, index) => FinishAsync(flow, GetProvider(index).Mutex($"lock:{(index + 1) % length}")))]);
 
         var cycle = victims.ShouldHaveSingleItem().Cycle;
         cycle.Count.ShouldBe(length);
@@ -27,12 +27,12 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     [TimedTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_try_is_the_victim_although_it_is_older(bool wantsSeveral)
+    public async Task TryAcquire_wait_is_the_victim_even_if_it_is_older(bool wantsMultiple)
     {
         var trying = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
-        var attempt = trying.Start(() => (wantsSeveral ? Locks.AllOf("b", "c") : Locks.Mutex("b")).TryAcquireAsync(LongWait));
-        await PassSeveralSearchesAsync();
+        var attempt = trying.Start(() => (wantsMultiple ? Locks.AllOf("b", "c") : Locks.Mutex("b")).TryAcquireAsync(LongWait));
+        await PassDetectionIntervalsAsync();
         var younger = FinishAsync(other, OtherLocks.Mutex("a"));
 
         (await PassUntilAsync(attempt)).ShouldBeNull();
@@ -46,7 +46,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     public Task The_documented_retry_loop_finishes_ten_opposing_transfers() => TenOpposingTransfersShouldFinishAsync();
 
     [TimedFact]
-    public async Task A_younger_wait_behind_a_cycle_is_no_victim()
+    public async Task Younger_wait_behind_a_cycle_is_not_a_victim()
     {
         var first = await HoldAsync(Locks.Mutex("a"));
         var second = await HoldAsync(OtherLocks.Mutex("b"));
@@ -59,21 +59,21 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     }
 
     [TimedFact]
-    public async Task A_chain_that_ends_at_a_working_holder_is_no_deadlock()
+    public async Task Chain_that_ends_at_a_working_holder_is_not_a_deadlock()
     {
         var first = await HoldAsync(Locks.Mutex("a"));
         var second = await HoldAsync(OtherLocks.Mutex("b"));
         var working = await HoldAsync(Locks.Mutex("c"));
         Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("c"))];
 
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
         await working.DisposeAsync();
 
         (await VictimsAsync(waits)).ShouldBeEmpty();
     }
 
     [TimedFact]
-    public async Task A_wait_that_has_searched_still_ends_by_its_timeout()
+    public async Task Wait_still_times_out_after_deadlock_detection_has_run()
     {
         await using var waiting = await HoldAsync(Locks.Mutex("a"));
         await using var working = await HoldAsync(OtherLocks.Mutex("b"));
@@ -84,7 +84,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     }
 
     [TimedFact]
-    public async Task Work_under_RunAsync_takes_part_and_a_try_returns_false()
+    public async Task Deadlock_detection_includes_RunAsync_and_makes_TryRunAsync_return_false()
     {
         TaskCompletionSource[] holds = [new(), new()];
         Task<bool> RunAsync(ILockProvider locks, int own) => locks.Mutex($"lock:{own}").RunAsync(async (_, ct) =>
@@ -98,7 +98,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     }
 
     [TimedFact]
-    public async Task Each_part_of_a_lease_of_several_locks_is_held()
+    public async Task Deadlock_detection_considers_each_part_of_a_composite_lease_as_held()
     {
         var both = await HoldAsync(Locks.AllOf("a", "b"));
         var other = await HoldAsync(OtherLocks.Mutex("c"));
@@ -107,14 +107,14 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     }
 
     [TimedFact]
-    public async Task Tasks_that_wait_for_the_locks_of_the_flow_that_started_them_are_no_deadlock()
+    public async Task Tasks_that_wait_for_the_locks_of_their_parent_flow_are_not_a_deadlock()
     {
         var a = await Locks.Mutex("a").AcquireAsync(LongWait);
         var b = await Locks.Mutex("b").AcquireAsync(LongWait);
         Task<bool> WorkAsync(string name) => Locks.Mutex(name).TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         var tasks = Task.WhenAll(WorkAsync("a"), WorkAsync("b"), WorkAsync("a"));
 
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
         await a.DisposeAsync();
         await b.DisposeAsync();
 

@@ -13,7 +13,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [InlineData(HeldAs.Reader, HeldAs.Writer)]
     [InlineData(HeldAs.Writer, HeldAs.Reader)]
     [InlineData(HeldAs.Writer, HeldAs.Writer)]
-    public async Task The_youngest_wait_is_the_victim_and_is_told_the_cycle(HeldAs held, HeldAs wanted)
+    public async Task Youngest_wait_is_the_victim_and_its_exception_describes_the_cycle(HeldAs held, HeldAs wanted)
     {
         var older = await HoldAsync(Locks.Lock(held, "a"));
         var younger = await HoldAsync(OtherLocks.Lock(held, "b"));
@@ -29,7 +29,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     }
 
     [TimedFact]
-    public async Task An_administrator_sees_who_waits_for_whom_until_the_wait_ends()
+    public async Task Administration_lists_a_wait_and_its_holders_until_the_wait_completes()
     {
         const string odd = "a \"b\" {c} \\ ü 😀";
         var waiting = await HoldAsync(Locks.Mutex(odd));
@@ -67,28 +67,28 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var other = await HoldAsync(OtherLocks.Mutex("a"));
         Task<LockDeadlockException?>[] earlier = [FinishAsync(first, Locks.Mutex("a")), FinishAsync(other, OtherLocks.Semaphore("smtp", 2))];
         await ListedAsync(2);
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
 
         (await VictimsAsync(FinishAsync(second, Locks.Mutex("a")))).ShouldHaveSingleItem();
         (await VictimsAsync(earlier)).ShouldBeEmpty();
     }
 
     [TimedFact]
-    public async Task A_loop_that_takes_a_permit_for_each_task_does_not_wait_for_itself()
+    public async Task Loop_that_acquires_a_permit_for_each_task_is_not_a_deadlock()
     {
         var slots = Locks.Semaphore("smtp", 2);
         await using var first = await slots.AcquireAsync(LongWait);
         await using var second = await slots.AcquireAsync(LongWait);
         var third = slots.TryAcquireAsync(LongWait).AsTask();
 
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
         await first.DisposeAsync();
 
         await using var granted = (await third.WithPatience()).ShouldNotBeNull();
     }
 
     [TimedFact]
-    public async Task Work_under_the_only_permit_that_waits_for_another_is_a_victim()
+    public async Task Work_that_holds_the_only_permit_and_waits_for_another_is_a_victim()
     {
         var slot = Locks.Semaphore("smtp", 1);
 
@@ -105,7 +105,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var upgrade = upgrading.Start(() => upgrading.Lease.TryUpgradeAsync(LongWait));
         await ListedAsync(1);
 
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
         await other.DisposeAsync();
 
         await using var writer = (await upgrade.WithPatience()).ShouldNotBeNull();
@@ -126,7 +126,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     }
 
     [TimedFact]
-    public async Task A_flow_holds_the_writer_that_it_has_upgraded_to()
+    public async Task Deadlock_detection_considers_an_upgraded_lease_as_held_by_its_flow()
     {
         var reader = await HoldAsync(Locks.ReadLock("catalog"));
         var writing = await HoldingFlow.StartAsync<ILockLease>(() => reader.Lease.TryUpgradeAsync(LongWait)!);
@@ -136,7 +136,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     }
 
     [TimedFact]
-    public async Task A_caller_that_has_some_of_several_locks_gives_them_back_as_the_victim()
+    public async Task AllOf_victim_releases_the_locks_that_it_has_acquired()
     {
         var working = await HoldAsync(OtherLocks.Mutex("b"));
         var other = await HoldAsync(OtherLocks.Mutex("c"));
@@ -166,7 +166,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     }
 
     [TimedFact]
-    public async Task Locks_of_a_session_take_part_and_the_session_stays_open()
+    public async Task Deadlock_detection_includes_session_locks_and_leaves_the_session_open()
     {
         await using var session = await Locks.OpenSessionAsync();
         var inSession = await HoldAsync(session.Mutex("a"));

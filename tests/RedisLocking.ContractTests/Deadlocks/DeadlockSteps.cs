@@ -9,7 +9,7 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
 {
     protected static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 
-    protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock one) => HoldingFlow.StartAsync(() => one.AcquireAsync(LongWait));
+    protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock distributedLock) => HoldingFlow.StartAsync(() => distributedLock.AcquireAsync(LongWait));
 
     /// <summary>
     /// Makes the flow wait for another lock and then release all its locks. Returns the exception if the wait failed with a deadlock, or null
@@ -37,13 +37,13 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
         return await task;
     }
 
-    protected Task PassUntilAsync(Func<Task<bool>> condition, string what, TimeSpan? within = null) => Eventually.BecomesTrueAsync(
+    protected Task PassUntilAsync(Func<Task<bool>> condition, string description, TimeSpan? within = null) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await Provider.PassAsync(SearchAfter);
             return await condition();
         },
-        what,
+        description,
         within);
 
     protected async Task<LockDeadlockException[]> VictimsAsync(params Task<LockDeadlockException?>[] flows) =>
@@ -55,7 +55,7 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
         var start = await HoldAsync(Locks.AllOf("account:0", "account:1"));
         var transfers = Task.WhenAll(Enumerable.Range(0, 10).Select(index => Repository.Tests.Snippets.Deadlocks.TransferAsync(
             index < 5 ? Locks : OtherLocks, $"account:{index % 2}", $"account:{1 - (index % 2)}", () => Task.Delay(5), CancellationToken.None)));
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
         await start.DisposeAsync();
 
         await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed");
@@ -69,5 +69,5 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
         return waits;
     }
 
-    protected Task PassSeveralSearchesAsync() => Provider.PassAsync(8 * SearchAfter);
+    protected Task PassDetectionIntervalsAsync() => Provider.PassAsync(8 * SearchAfter);
 }

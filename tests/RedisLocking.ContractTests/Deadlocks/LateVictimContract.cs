@@ -7,7 +7,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     where TFixture : ProviderFixture
 {
     [TimedFact]
-    public async Task A_flow_whose_lease_is_released_during_its_wait_is_no_victim()
+    public async Task Flow_whose_lease_is_released_during_its_wait_is_not_a_victim()
     {
         var passing = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
@@ -21,7 +21,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     }
 
     [TimedFact]
-    public async Task A_reader_behind_a_writer_that_gives_up_is_no_victim()
+    public async Task Reader_behind_a_writer_that_cancels_is_not_a_victim()
     {
         using var givesUp = new CancellationTokenSource();
         var reading = await HoldAsync(Locks.ReadLock("catalog"));
@@ -43,7 +43,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         var trying = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
         var attempt = trying.Start(() => Locks.Mutex("b").TryAcquireAsync(TimeSpan.FromSeconds(3)));
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
         var younger = FinishAsync(other, OtherLocks.Mutex("a"));
 
         (await PassUntilAsync(attempt)).ShouldBeNull();
@@ -73,7 +73,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [InlineData("a")]
     [InlineData("c")]
     [InlineData("a", "free")]
-    public async Task A_wait_that_times_out_behind_a_cycle_is_told_that_cycle(params string[] names)
+    public async Task Wait_that_times_out_behind_a_cycle_reports_that_cycle(params string[] names)
     {
         var first = await HoldAsync(Locks.Mutex("a"));
         var second = await HoldAsync(Locks.Mutex("b"));
@@ -92,7 +92,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     }
 
     [TimedFact]
-    public async Task A_wait_that_times_out_beside_a_cycle_gets_a_plain_conflict()
+    public async Task Wait_that_times_out_without_depending_on_a_cycle_gets_a_plain_conflict()
     {
         await using var busy = await HoldAsync(Locks.Semaphore("permits", 2));
         var first = await HoldAsync(Locks.AllOf(Locks.Mutex("a"), Locks.Semaphore("permits", 2)));
@@ -108,14 +108,14 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     }
 
     [TimedFact]
-    public async Task A_wait_that_times_out_before_the_victim_has_released_its_lock_is_told_the_cycle()
+    public async Task Wait_that_times_out_before_the_victim_releases_its_lock_reports_the_cycle()
     {
         await using var first = await HoldAsync(Locks.Mutex("a"));
         await using var second = await HoldAsync(OtherLocks.Mutex("b"));
         var wait = TimeSpan.FromSeconds(4);
         Task<ILockLease>[] waits = [first.Start(() => Locks.Mutex("b").AcquireAsync(wait)), second.Start(() => OtherLocks.Mutex("a").AcquireAsync(wait))];
 
-        var deadlocks = await PassUntilAsync(Task.WhenAll(waits.Select(one => Should.ThrowAsync<LockDeadlockException>(one))));
+        var deadlocks = await PassUntilAsync(Task.WhenAll(waits.Select(task => Should.ThrowAsync<LockDeadlockException>(task))));
 
         deadlocks.ShouldContain(deadlock => !deadlock.IsVictim);
     }
@@ -162,6 +162,6 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     private async Task PassUntilFoundAsync()
     {
         await ListedAsync(2);
-        await PassSeveralSearchesAsync();
+        await PassDetectionIntervalsAsync();
     }
 }

@@ -7,7 +7,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     private IDistributedLock OneOfEach => Locks.AllOf(Locks.WriteLock("b"), Locks.Mutex("a"), Locks.ReadLock("c"), Locks.Semaphore("d", 3));
 
     [Fact]
-    public async Task Several_locks_are_detached_under_one_handle()
+    public async Task Multiple_locks_are_detached_under_one_handle()
     {
         var lease = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(LongTtl).WithPatience();
@@ -26,12 +26,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await OtherLocks.WriteLock("c").TryAcquireAsync().WithPatience()).ShouldBeNull();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
         (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await ShouldHaveEndedAsync(detached);
+        await ShouldBeInvalidAsync(detached);
         await using var next = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
     [Fact]
-    public async Task Several_are_held_again_under_the_same_handle()
+    public async Task Multiple_detached_locks_can_be_held_and_detached_again_with_the_same_handle()
     {
         var handle = await (await OneOfEach.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
 
@@ -45,7 +45,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     }
 
     [Fact]
-    public async Task Several_of_which_one_has_ended_have_ended()
+    public async Task Composite_detached_lease_is_lost_when_one_of_its_locks_is_revoked()
     {
         var handle = await (await OneOfEach.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
         var detached = Locks.Attach(handle);
@@ -61,7 +61,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     }
 
     [Fact]
-    public async Task Several_of_which_one_is_lost_are_not_detached_and_leave_nothing_behind()
+    public async Task Composite_lease_with_a_lost_part_cannot_be_detached_and_leaves_no_lock_held()
     {
         var lease = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithPatience();
         await OtherAdministration.ForceReleaseAsync("a").WithPatience();

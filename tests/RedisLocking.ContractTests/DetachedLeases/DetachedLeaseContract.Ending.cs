@@ -9,25 +9,25 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [TimedTheory]
     [OfferedKinds]
-    public async Task One_that_nobody_renews_ends_by_its_ttl_and_lets_in_who_waits(HeldAs kind)
+    public async Task Detached_lease_that_is_not_renewed_expires_and_admits_a_waiter(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithPatience());
-        var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.PassAsync(ShortTtl);
 
         await using var next = await waiting.WithPatience();
         next.FencingToken.ShouldBeGreaterThan(detached.FencingToken);
-        await ShouldHaveEndedAsync(detached);
+        await ShouldBeInvalidAsync(detached);
         next.ThrowIfLost();
-        (await Locks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
     [TimedTheory]
     [InlineData(HeldAs.Mutex)]
     [InlineData(HeldAs.Reader)]
-    public async Task Each_renewal_gives_it_its_ttl_again(HeldAs kind)
+    public async Task Renewing_a_detached_lease_resets_its_TTL(HeldAs kind)
     {
         var ttl = TimeSpan.FromSeconds(6);
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -40,12 +40,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
         }
 
         (await detached.CheckAsync().WithPatience()).ShouldNotBeNull().ShouldBeGreaterThan(0.25 * ttl);
-        (await Locks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
     [TimedTheory]
     [OfferedKinds]
-    public async Task Looking_at_it_does_not_renew_it(HeldAs kind)
+    public async Task Checking_a_detached_lease_does_not_renew_it(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithPatience());
@@ -59,10 +59,10 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task Its_release_lets_in_who_waits(HeldAs kind)
+    public async Task Releasing_a_detached_lease_admits_a_waiter(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = OtherLocks.Rival(kind, "document:42").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
         var detached = Locks.Attach(await lease.DetachAsync(LongTtl).WithPatience());
         waiting.IsCompleted.ShouldBeFalse();
 
@@ -73,7 +73,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     }
 
     [Fact]
-    public async Task Calls_that_are_cancelled_before_they_begin_do_nothing()
+    public async Task Detached_lease_calls_with_a_canceled_token_have_no_effect()
     {
         var detached = Locks.Attach(await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience());
         var cancelled = new CancellationToken(canceled: true);

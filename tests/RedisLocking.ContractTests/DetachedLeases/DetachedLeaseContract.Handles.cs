@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.DetachedLeases;
 public abstract partial class DetachedLeaseContract<TFixture>
 {
     [Fact]
-    public async Task What_is_no_handle_or_was_cut_off_is_refused_and_not_repeated()
+    public async Task Invalid_or_truncated_handle_is_rejected_without_appearing_in_the_message()
     {
         var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
 
@@ -18,9 +18,9 @@ public abstract partial class DetachedLeaseContract<TFixture>
         ];
         foreach (var broken in invalidHandles)
         {
-            var refused = Should.Throw<ArgumentException>(() => Locks.Attach(new LeaseHandle(broken)));
-            refused.ParamName.ShouldBe("handle");
-            refused.Message.ShouldNotContain(handle.Value[..8]);
+            var exception = Should.Throw<ArgumentException>(() => Locks.Attach(new LeaseHandle(broken)));
+            exception.ParamName.ShouldBe("handle");
+            exception.Message.ShouldNotContain(handle.Value[..8]);
         }
 
         (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -28,13 +28,13 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_forged_handle_finds_nothing(HeldAs kind)
+    public async Task Forged_handle_matches_no_lease(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(LongTtl).WithPatience();
 
-        await ShouldHaveEndedAsync(OtherLocks.Attach(HandleForger.OtherSecret(handle)));
-        await ShouldHaveEndedAsync(OtherLocks.Attach(HandleForger.OtherText(handle, "ada", "eve")));
+        await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.OtherSecret(handle)));
+        await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.OtherText(handle, "ada", "eve")));
 
         (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
@@ -48,31 +48,31 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
         var forged = Locks.Attach(HandleForger.OtherText(handle, "document:42", "document:43"));
         forged.Name.ShouldBe(new LockName("document:43"));
-        await ShouldHaveEndedAsync(forged);
+        await ShouldBeInvalidAsync(forged);
 
         (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await OtherLocks.Rival(kind, "document:43").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.ConflictingLock(kind, "document:43").TryAcquireAsync().WithPatience()).ShouldBeNull();
         (await Locks.Attach(other).ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task A_handle_of_another_store_finds_nothing(HeldAs kind)
+    public async Task Handle_from_another_store_matches_no_lease(HeldAs kind)
     {
-        await using var stranger = CreateStranger();
-        await stranger.ConnectAsync();
-        var foreign = await (await stranger.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
+        await using var otherStore = CreateIsolatedProvider();
+        await otherStore.ConnectAsync();
+        var foreign = await (await otherStore.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
-        await ShouldHaveEndedAsync(Locks.Attach(foreign));
+        await ShouldBeInvalidAsync(Locks.Attach(foreign));
 
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await stranger.Locks.Attach(foreign).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await otherStore.Locks.Attach(foreign).ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task Two_leases_have_two_handles(HeldAs kind)
+    public async Task Successive_leases_of_a_lock_have_different_handles(HeldAs kind)
     {
         var first = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
         (await Locks.Attach(first).ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -80,12 +80,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
         HandleForger.Secret(second).ShouldNotBe(HandleForger.Secret(first));
         Locks.Attach(second).FencingToken.ShouldBeGreaterThan(Locks.Attach(first).FencingToken);
-        await ShouldHaveEndedAsync(Locks.Attach(first));
+        await ShouldBeInvalidAsync(Locks.Attach(first));
         (await Locks.Attach(second).ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_disposed_provider_attaches_to_nothing()
+    public async Task Attach_throws_after_the_provider_is_disposed()
     {
         var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
         await Provider.DisposeLocksAsync();

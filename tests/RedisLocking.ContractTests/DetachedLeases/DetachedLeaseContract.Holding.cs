@@ -7,7 +7,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 {
     [TimedTheory]
     [OfferedKinds]
-    public async Task Held_it_is_renewed_and_detached_again_it_has_the_same_handle(HeldAs kind)
+    public async Task Held_detached_lease_is_renewed_and_detaches_again_to_the_same_handle(HeldAs kind)
     {
         // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
         var ttl = TimeSpan.FromSeconds(5);
@@ -34,7 +34,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task Held_and_released_it_has_ended(HeldAs kind)
+    public async Task Releasing_a_held_detached_lease_invalidates_its_handle(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = OtherLocks.Attach(await lease.DetachAsync(LongTtl).WithPatience());
@@ -42,13 +42,13 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
         (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
-        await ShouldHaveEndedAsync(detached);
-        await using var next = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await ShouldBeInvalidAsync(detached);
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task Several_hold_it_and_the_first_to_release_it_ends_it_for_all(HeldAs kind)
+    public async Task First_holder_to_release_a_detached_lease_releases_it_for_all_holders(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithPatience();
@@ -63,12 +63,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
         Should.Throw<LockLostException>(second.ThrowIfLost);
         (await second.ReleaseAsync().WithPatience()).ShouldBeFalse();
         first.Lost.IsCancellationRequested.ShouldBeFalse();
-        await ShouldHaveEndedAsync(Locks.Attach(handle));
+        await ShouldBeInvalidAsync(Locks.Attach(handle));
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task Released_by_its_handle_it_is_lost_by_who_holds_it(HeldAs kind)
+    public async Task Releasing_a_handle_signals_Lost_to_the_holder_of_its_lease(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithPatience();
@@ -82,7 +82,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task Many_use_one_handle_at_once(HeldAs kind)
+    public async Task Handle_can_be_used_concurrently_by_many_callers(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(LongTtl).WithPatience();
@@ -91,7 +91,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var released = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Task.Run(() => Locks.Attach(handle).ReleaseAsync().AsTask()))).WithPatience();
 
         released.Count(ours => ours).ShouldBe(1);
-        await using var next = await OtherLocks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         async Task UseAsync(ILockProvider locks)
         {
@@ -107,7 +107,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [Theory]
     [InlineData(HeldAs.Reader)]
     [InlineData(HeldAs.Writer)]
-    public async Task A_held_reader_or_writer_is_neither_upgraded_nor_downgraded(HeldAs kind)
+    public async Task Held_detached_reader_or_writer_cannot_be_upgraded_or_downgraded(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 

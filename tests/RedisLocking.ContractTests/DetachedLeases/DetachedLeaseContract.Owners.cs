@@ -8,8 +8,8 @@ namespace RedisLocking.ContractTests.DetachedLeases;
 public abstract partial class DetachedLeaseContract<TFixture>
 {
     [Theory]
-    [MemberData(nameof(OddTexts.Owners), MemberType = typeof(OddTexts))]
-    public async Task The_owner_travels_with_the_lease_whatever_characters_it_has(string owner)
+    [MemberData(nameof(UnusualStrings.Owners), MemberType = typeof(UnusualStrings))]
+    public async Task Detached_lease_keeps_an_owner_with_any_characters(string owner)
     {
         var lease = await Locks.Mutex("document:42", new LeaseOptions { Owner = owner }).AcquireAsync(TimeSpan.Zero).WithPatience();
         var before = (await Administration.FindAsync("document:42").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
@@ -23,7 +23,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     }
 
     [Fact]
-    public async Task Without_an_owner_there_is_none()
+    public async Task Detached_lease_has_no_owner_if_none_was_specified()
     {
         var lease = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -35,7 +35,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task Nothing_that_is_shown_has_the_handles_secret(HeldAs kind)
+    public async Task Diagnostic_output_never_contains_the_secret_of_a_handle(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(LongTtl).WithPatience();

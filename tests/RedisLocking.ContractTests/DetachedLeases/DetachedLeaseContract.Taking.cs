@@ -8,7 +8,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 {
     [Theory]
     [OfferedKinds]
-    public async Task A_lock_is_taken_for_a_handle_and_kept_until_that_releases_it(HeldAs kind)
+    public async Task Lock_acquired_as_a_detached_lease_is_held_until_its_handle_releases_it(HeldAs kind)
     {
         var last = default(FencingToken);
         for (var round = 0; round < 3; round++)
@@ -24,26 +24,26 @@ public abstract partial class DetachedLeaseContract<TFixture>
             last = detached.FencingToken;
             foreach (var locks in new[] { Locks, OtherLocks })
             {
-                (await locks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-                (await locks.Rival(kind, "document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
+                (await locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+                (await locks.ConflictingLock(kind, "document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
             }
 
             (await Locks.Attach(handle).RenewAsync().WithPatience()).ShouldBeTrue();
             (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
-            await ShouldHaveEndedAsync(detached);
+            await ShouldBeInvalidAsync(detached);
         }
 
-        await using var next = await OtherLocks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         next.FencingToken.ShouldBeGreaterThan(last);
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task Who_waits_for_a_handle_has_it_when_the_holder_releases_the_lock(HeldAs kind)
+    public async Task Waiting_detached_acquire_succeeds_when_the_holder_releases_the_lock(HeldAs kind)
     {
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            var holder = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+            var holder = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
             var waiting = locks.Lock(kind, "document:42").TryAcquireDetachedAsync(Timeout.InfiniteTimeSpan).AsTask();
             waiting.IsCompleted.ShouldBeFalse();
 
@@ -57,22 +57,22 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task Who_gives_up_waiting_for_a_handle_keeps_nobody_out(HeldAs kind)
+    public async Task Canceled_detached_acquire_does_not_block_other_callers(HeldAs kind)
     {
-        var holder = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        using var impatience = new CancellationTokenSource();
-        var waiting = OtherLocks.Lock(kind, "document:42").TryAcquireDetachedAsync(Timeout.InfiniteTimeSpan, impatience.Token).AsTask();
-        await impatience.CancelAsync();
+        var holder = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        using var cancellation = new CancellationTokenSource();
+        var waiting = OtherLocks.Lock(kind, "document:42").TryAcquireDetachedAsync(Timeout.InfiniteTimeSpan, cancellation.Token).AsTask();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
 
         await holder.DisposeAsync();
 
-        await using var next = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
         next.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }
 
     [Fact]
-    public async Task A_negative_wait_for_a_handle_is_refused() =>
+    public async Task Detached_acquire_rejects_a_negative_wait() =>
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromSeconds(-2))))
             .Message.ShouldContain("0 or more");
 }

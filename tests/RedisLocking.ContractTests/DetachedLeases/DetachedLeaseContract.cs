@@ -16,13 +16,13 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
 
     [Theory]
     [OfferedKinds]
-    public async Task A_detached_lease_keeps_the_lock_until_whoever_has_the_handle_releases_it(HeldAs kind)
+    public async Task Detached_lease_holds_the_lock_until_it_is_released_through_its_handle(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var handle = await lease.DetachAsync(LongTtl).WithPatience();
 
         foreach (var locks in new[] { Locks, OtherLocks })
-            (await locks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
         var detached = OtherLocks.Attach(handle);
         detached.Name.ShouldBe(new LockName("document:42"));
         detached.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
@@ -32,15 +32,15 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
         (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
         (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
-        await using var next = await Locks.Rival(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         next.FencingToken.ShouldBeGreaterThan(detached.FencingToken);
-        await ShouldHaveEndedAsync(detached);
+        await ShouldBeInvalidAsync(detached);
         next.ThrowIfLost();
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task Releasing_and_disposing_the_lease_afterwards_does_nothing(HeldAs kind)
+    public async Task Releasing_or_disposing_the_original_lease_after_detaching_has_no_effect(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = Locks.Attach(await lease.DetachAsync(LongTtl).WithPatience());
@@ -51,12 +51,12 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
         await lease.DisposeAsync();
 
         (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
-        (await OtherLocks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task A_lease_is_detached_once_and_not_after_its_release(HeldAs kind)
+    public async Task Lease_cannot_be_detached_twice_or_after_its_release(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = Locks.Attach(await lease.DetachAsync(LongTtl).WithPatience());
@@ -71,7 +71,7 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
 
     [Theory]
     [OfferedKinds]
-    public async Task What_is_refused_leaves_the_lease_as_it_was(HeldAs kind)
+    public async Task Rejected_detach_leaves_the_lease_unchanged(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -85,7 +85,7 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
 
     [Theory]
     [OfferedKinds]
-    public async Task Without_a_ttl_it_lasts_as_long_as_the_leases_was(HeldAs kind)
+    public async Task Detach_without_a_TTL_uses_the_TTL_of_the_lease(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(3) }).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -95,7 +95,7 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
     }
 
     [Fact]
-    public async Task A_detached_reader_shares_the_lock_with_readers_and_keeps_out_the_writer()
+    public async Task Detached_reader_shares_the_lock_with_readers_and_blocks_writers()
     {
         var detached = Locks.Attach(await (await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience());
         await using (await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience())
@@ -108,7 +108,7 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
     }
 
     [Fact]
-    public async Task A_detached_permit_counts()
+    public async Task Detached_permit_counts_toward_the_semaphore_limit()
     {
         var detached = Locks.Attach(await (await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience());
         await using var second = await OtherLocks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -119,7 +119,7 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
         await using var third = await OtherLocks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
-    private static async Task ShouldHaveEndedAsync(IDetachedLease detached)
+    private static async Task ShouldBeInvalidAsync(IDetachedLease detached)
     {
         (await detached.CheckAsync().WithPatience()).ShouldBeNull();
         (await detached.RenewAsync().WithPatience()).ShouldBeFalse();

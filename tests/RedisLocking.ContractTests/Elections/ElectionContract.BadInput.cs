@@ -5,14 +5,14 @@ namespace RedisLocking.ContractTests.Elections;
 public abstract partial class ElectionContract<TFixture>
 {
     // Each character takes two bytes in UTF-8.
-    private static readonly string LongestValue = new('ü', IElection.MaxValueBytes / 2);
+    private static readonly string MaxLengthValue = new('ü', IElection.MaxValueBytes / 2);
 
     [Fact]
-    public async Task A_value_may_be_64_KB_or_empty_and_holds_any_character()
+    public async Task Leader_value_can_be_empty_or_up_to_64_KB_and_contain_any_character()
     {
-        await using var leadership = await Locks.Election("billing").CampaignAsync(LongestValue).WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync(MaxLengthValue).WithPatience();
 
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe(LongestValue);
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe(MaxLengthValue);
         foreach (var value in new[] { "", " ", "a\0b\r\n'\"}{", "𝄞 ✓" })
         {
             await leadership.ProclaimAsync(value).AsTask().WithPatience();
@@ -21,37 +21,37 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_value_that_is_too_long_or_no_Unicode_is_refused_before_anything_is_asked()
+    public async Task Leader_value_that_is_too_long_or_invalid_Unicode_is_rejected()
     {
-        (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync(LongestValue + "x").WithPatience()))
+        (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync(MaxLengthValue + "x").WithPatience()))
             .Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
         (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync("a\uD800").WithPatience())).Message.ShouldContain("index 1");
         (await Should.ThrowAsync<ArgumentNullException>(() => Locks.Election("billing").CampaignAsync(null!).WithPatience())).ParamName.ShouldBe("value");
         (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
 
         await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithPatience();
-        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(LongestValue + "x").AsTask().WithPatience())).ParamName.ShouldBe("value");
+        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(MaxLengthValue + "x").AsTask().WithPatience())).ParamName.ShouldBe("value");
         leadership.Value.ShouldBe("a");
     }
 
     [Fact]
-    public async Task A_candidate_campaigns_once_at_a_time()
+    public async Task Candidate_cannot_campaign_while_it_is_already_campaigning_or_leading()
     {
         var candidate = Locks.Election("billing");
         await using var leadership = await candidate.CampaignAsync("a").WithPatience();
         (await Should.ThrowAsync<InvalidOperationException>(() => candidate.CampaignAsync("b").WithPatience()))
             .Message.ShouldContain("already leads election 'billing'");
 
-        using var giveUp = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         var waiting = OtherLocks.Election("billing");
-        var campaign = waiting.CampaignAsync("c", giveUp.Token).AsTask();
+        var campaign = waiting.CampaignAsync("c", cancellation.Token).AsTask();
         (await Should.ThrowAsync<InvalidOperationException>(() => waiting.CampaignAsync("d").WithPatience())).Message.ShouldContain("already campaigning");
-        await giveUp.CancelAsync();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => campaign.WithPatience());
     }
 
     [Fact]
-    public async Task A_campaign_takes_a_wait_that_is_0_or_more()
+    public async Task Campaign_rejects_a_negative_wait_but_accepts_an_infinite_one()
     {
         var candidate = Locks.Election("billing");
 
@@ -61,7 +61,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task Who_resigned_can_proclaim_nothing()
+    public async Task Leader_cannot_proclaim_after_resigning()
     {
         var leadership = await Locks.Election("billing").CampaignAsync("a").WithPatience();
         await leadership.ResignAsync().WithPatience();
@@ -71,7 +71,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_name_that_is_held_as_a_mutex_is_no_election()
+    public async Task Name_that_is_held_as_a_mutex_cannot_be_used_for_an_election()
     {
         await using var mutex = await Locks.Mutex("billing").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -82,7 +82,7 @@ public abstract partial class ElectionContract<TFixture>
             {
                 () => election.GetLeaderAsync().WithPatience(),
                 () => election.CampaignAsync("a").WithPatience(),
-                () => new Observer(election).Ended.WithPatience(),
+                () => new Observer(election).Completion.WithPatience(),
             })
             {
                 (await Should.ThrowAsync<LockUnavailableException>(use))
@@ -92,7 +92,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_name_that_somebody_leads_is_no_other_lock()
+    public async Task Name_that_has_a_leader_cannot_be_used_for_another_lock_kind()
     {
         await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithPatience();
 
@@ -112,5 +112,5 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public void An_election_needs_a_name() => Should.Throw<ArgumentNullException>(() => Locks.Election(null!)).ParamName.ShouldBe("name");
+    public void Election_rejects_a_null_name() => Should.Throw<ArgumentNullException>(() => Locks.Election(null!)).ParamName.ShouldBe("name");
 }

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.Elections;
 public abstract partial class ElectionContract<TFixture>
 {
     [Fact]
-    public async Task Whoever_has_the_handle_of_a_leadership_proclaims_for_it()
+    public async Task Any_provider_can_proclaim_through_the_handle_of_a_leadership()
     {
         var handle = await (await Locks.Election("billing").CampaignAsync("starting").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
         var before = await Locks.Election("billing").GetLeaderAsync().WithPatience();
@@ -19,20 +19,20 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_detached_leadership_proclaims_no_more_than_a_leader_may()
+    public async Task Detached_leadership_enforces_the_same_value_limits_as_a_leader()
     {
         var handle = await (await Locks.Election("billing").CampaignAsync("a").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
         var leadership = Leadership(OtherLocks, handle);
 
-        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(LongestValue + "x").WithPatience()))
+        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(MaxLengthValue + "x").WithPatience()))
             .Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
         (await Should.ThrowAsync<ArgumentNullException>(() => leadership.ProclaimAsync(null!).WithPatience())).ParamName.ShouldBe("value");
-        (await leadership.ProclaimAsync(LongestValue).WithPatience()).ShouldBeTrue();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe(LongestValue);
+        (await leadership.ProclaimAsync(MaxLengthValue).WithPatience()).ShouldBeTrue();
+        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe(MaxLengthValue);
     }
 
     [Fact]
-    public async Task Who_has_the_handle_of_a_leadership_that_has_ended_proclaims_nothing()
+    public async Task Proclaiming_through_the_handle_of_a_released_leadership_returns_false()
     {
         var handle = await (await Locks.Election("billing").CampaignAsync("first").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
         (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -45,7 +45,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task The_handle_of_another_lock_is_no_leaderships()
+    public async Task Handle_of_a_mutex_does_not_attach_as_a_leadership()
     {
         var handle = await (await Locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
 

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.Elections;
 public abstract partial class ElectionContract<TFixture>
 {
     [Fact]
-    public async Task A_leader_whose_lock_is_taken_away_leads_no_more_and_can_proclaim_nothing()
+    public async Task Leader_whose_lock_is_force_released_loses_the_leadership_and_cannot_proclaim()
     {
         await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
 
@@ -20,7 +20,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task Taking_the_leadership_away_lets_the_next_candidate_lead()
+    public async Task Forced_release_of_the_leadership_lets_the_next_candidate_lead()
     {
         await using var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
         var second = OtherLocks.Election("billing").CampaignAsync("second").AsTask();
@@ -34,7 +34,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [TimedFact]
-    public async Task A_leadership_that_came_to_its_longest_hold_is_over()
+    public async Task Leadership_is_lost_when_MaxHold_elapses()
     {
         await using var leadership = await Locks.Election("billing", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) })
             .CampaignAsync("server-1").WithPatience();
@@ -47,7 +47,7 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_detached_leadership_keeps_its_value_under_a_greater_token_until_it_ends()
+    public async Task Detached_leadership_keeps_its_value_with_a_greater_token_until_it_is_released()
     {
         var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
         var handle = await leadership.DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
@@ -65,16 +65,16 @@ public abstract partial class ElectionContract<TFixture>
     }
 
     [TimedFact]
-    public async Task A_detached_leadership_that_nobody_renews_is_over_with_its_TTL()
+    public async Task Detached_leadership_that_is_not_renewed_expires()
     {
         var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
         await leadership.DetachAsync(TimeSpan.FromSeconds(3)).WithPatience();
         await using var observer = new Observer(OtherLocks.Election("billing"));
-        await observer.HearsAsync("server-1");
+        await observer.UntilObservedAsync("server-1");
 
         await Provider.PassAsync(TimeSpan.FromSeconds(3.1));
 
         (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        await observer.HearsAsync(null);
+        await observer.UntilObservedAsync(null);
     }
 }

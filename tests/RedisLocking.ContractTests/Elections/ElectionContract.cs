@@ -8,14 +8,14 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task Nobody_leads_before_somebody_campaigns()
+    public async Task Election_has_no_leader_before_the_first_campaign()
     {
         (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
         (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_candidate_without_a_rival_leads_and_everybody_sees_its_value_when_it_does()
+    public async Task Only_candidate_becomes_the_leader_and_every_provider_sees_its_value()
     {
         await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
 
@@ -32,7 +32,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task A_leader_may_proclaim_another_value_and_is_the_same_leader()
+    public async Task Leader_can_proclaim_a_new_value_without_changing_its_token()
     {
         await using var leadership = await Locks.Election("billing").CampaignAsync("starting").WithPatience();
         var before = await OtherLocks.Election("billing").GetLeaderAsync().WithPatience();
@@ -44,7 +44,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task Of_many_proclamations_at_once_the_last_one_stays()
+    public async Task Last_of_many_concurrent_proclamations_determines_the_value()
     {
         await using var leadership = await Locks.Election("billing").CampaignAsync("-").WithPatience();
 
@@ -55,7 +55,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task A_resignation_hands_over_to_who_waits_longest_with_a_greater_token()
+    public async Task Resigning_hands_off_the_leadership_to_a_waiting_candidate_with_a_greater_token()
     {
         var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
         var second = OtherLocks.Election("billing").CampaignAsync("second").AsTask();
@@ -69,9 +69,9 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task Candidates_lead_in_the_order_in_which_they_came()
+    public async Task Candidates_lead_in_arrival_order()
     {
-        var leads = await Locks.Election("billing").CampaignAsync("0").WithPatience();
+        var leader = await Locks.Election("billing").CampaignAsync("0").WithPatience();
         var candidates = new List<Task<ILeadership>>();
         for (var number = 1; number <= 5; number++)
             candidates.Add(OtherLocks.Election("billing").CampaignAsync($"{number}").AsTask());
@@ -79,17 +79,17 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         var led = new List<string>();
         foreach (var candidate in candidates)
         {
-            await leads.DisposeAsync();
-            leads = await candidate.WithPatience();
-            led.Add(leads.Value);
+            await leader.DisposeAsync();
+            leader = await candidate.WithPatience();
+            led.Add(leader.Value);
         }
 
-        await leads.DisposeAsync();
+        await leader.DisposeAsync();
         led.ShouldBe(["1", "2", "3", "4", "5"]);
     }
 
     [Fact]
-    public async Task Who_resigns_takes_its_value_along()
+    public async Task Resigning_removes_the_leader_value()
     {
         var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
 
@@ -101,15 +101,15 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task A_candidate_that_gives_up_leaves_the_queue()
+    public async Task Canceled_candidate_leaves_the_queue()
     {
         var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
-        using var giveUp = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         var candidate = OtherLocks.Election("billing");
-        var second = candidate.CampaignAsync("second", giveUp.Token).AsTask();
+        var second = candidate.CampaignAsync("second", cancellation.Token).AsTask();
         await WaitersAsync(1);
 
-        await giveUp.CancelAsync();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => second.WithPatience());
         await WaitersAsync(0);
         await first.DisposeAsync();
@@ -119,7 +119,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task A_candidate_that_does_not_wait_leads_or_is_told_that_somebody_else_does()
+    public async Task Campaign_without_a_wait_succeeds_only_if_there_is_no_leader()
     {
         var candidate = OtherLocks.Election("billing");
         var first = (await Locks.Election("billing").TryCampaignAsync("first", TimeSpan.Zero).WithPatience()).ShouldNotBeNull();
@@ -134,7 +134,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [TimedFact]
-    public async Task A_candidate_whose_wait_is_over_leaves_the_queue()
+    public async Task Candidate_whose_wait_expires_leaves_the_queue()
     {
         await using var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
         var second = OtherLocks.Election("billing").TryCampaignAsync("second", TimeSpan.FromSeconds(2)).AsTask();
@@ -160,7 +160,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task A_candidate_campaigns_again_after_it_resigned()
+    public async Task Candidate_can_campaign_again_after_resigning()
     {
         var candidate = Locks.Election("billing");
         var tokens = new List<FencingToken>();
@@ -174,7 +174,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task Elections_of_other_names_know_nothing_of_it()
+    public async Task Elections_with_different_names_are_independent()
     {
         await using var billing = await Locks.Election("billing").CampaignAsync("a").WithPatience();
         await using var leader = await Locks.Election("billing:leader").CampaignAsync("b").WithPatience();
@@ -185,7 +185,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     }
 
     [Fact]
-    public async Task An_administrator_sees_a_leader_as_one()
+    public async Task Administration_reports_a_leadership_as_an_election()
     {
         await using var leadership = await Locks.Election("billing", new LeaseOptions { Owner = "server-1" }).CampaignAsync("a").WithPatience();
 

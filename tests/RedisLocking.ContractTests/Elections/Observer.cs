@@ -6,38 +6,38 @@ namespace RedisLocking.ContractTests.Elections;
 internal sealed class Observer : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<LeadershipChange> _told = [];
+    private readonly List<LeadershipChange> _changes = [];
     private readonly Task _observing;
 
     public Observer(IElection election) => _observing = Task.Run(() => ObserveAsync(election));
 
-    public IReadOnlyList<LeadershipChange> Told
+    public IReadOnlyList<LeadershipChange> Changes
     {
         get
         {
-            lock (_told)
-                return [.. _told];
+            lock (_changes)
+                return [.. _changes];
         }
     }
 
-    public LeaderInfo? Last => Told is [.., var last] ? last.Leader : null;
+    public LeaderInfo? Last => Changes is [.., var last] ? last.Leader : null;
 
     /// <summary>Gets the token of each new leader.</summary>
     public IReadOnlyList<FencingToken> Tokens =>
-        [.. Told.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
+        [.. Changes.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
 
     /// <summary>Gets the values in the order in which they were received, with "-" for no leader.</summary>
-    public string Values => string.Join(' ', Told.Select(change => change.Leader?.Value ?? "-"));
+    public string Values => string.Join(' ', Changes.Select(change => change.Leader?.Value ?? "-"));
 
     /// <summary>Gets a task that completes when the observation stops, with its exception.</summary>
-    public Task Ended => _observing;
+    public Task Completion => _observing;
 
     /// <summary>Waits until the last change has this value.</summary>
     /// <param name="last">The expected value, or null for no leader.</param>
-    public async Task HearsAsync(string? last)
+    public async Task UntilObservedAsync(string? last)
     {
         await Eventually.BecomesTrueAsync(
-            () => _observing.IsFaulted || (Told is [.., var change] && change.Leader?.Value == last),
+            () => _observing.IsFaulted || (Changes is [.., var change] && change.Leader?.Value == last),
             $"the observer received '{last ?? "no leader"}' as its latest change");
         if (_observing.IsFaulted)
             await _observing;
@@ -54,8 +54,8 @@ internal sealed class Observer : IAsyncDisposable
     {
         await foreach (var change in election.ObserveAsync(_stop.Token))
         {
-            lock (_told)
-                _told.Add(change);
+            lock (_changes)
+                _changes.Add(change);
         }
     }
 }

@@ -10,7 +10,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task A_flow_is_refused_a_lock_that_it_has_acquired_until_it_releases_it()
+    public async Task Flow_cannot_reacquire_its_lock_until_it_releases_it()
     {
         var lease = await Locks.Mutex("a").AcquireAsync(LongWait);
         await using var later = await Locks.Mutex("b").AcquireAsync(LongWait);
@@ -23,7 +23,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Tasks_of_one_flow_do_not_hold_the_locks_of_each_other()
+    public async Task Sibling_tasks_do_not_inherit_the_locks_of_each_other()
     {
         await using var outer = await Locks.Mutex("a").AcquireAsync(LongWait);
         await using var sibling = await HoldingFlow.StartAsync(() => Locks.Mutex("b").AcquireAsync(LongWait));
@@ -32,7 +32,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task A_flow_remembers_its_first_63_leases_and_the_latest()
+    public async Task Flow_tracks_its_first_63_leases_and_the_latest_one()
     {
         for (var index = 0; index <= 64; index++)
             await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
@@ -43,7 +43,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Released_leases_do_not_push_a_held_one_out()
+    public async Task Released_leases_do_not_displace_a_held_lease_from_the_flow()
     {
         await using var outer = await Locks.Mutex("a").AcquireAsync(LongWait);
         var previous = await Locks.Mutex("b").AcquireAsync(LongWait);
@@ -62,20 +62,20 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     [InlineData("order:1", "user:archive:1")]
     [InlineData("order:1", "audit")]
     [InlineData("Bar", "Foo")]
-    public async Task Locks_are_waited_for_only_in_their_order(string first, string second)
+    public async Task Waiting_for_locks_out_of_order_is_rejected(string first, string second)
     {
         await using (await Locks.Mutex(first).AcquireAsync(LongWait))
             await Locks.Mutex(second).RunAsync(LongWait, (_, _) => Task.CompletedTask);
         await using var held = await Locks.Mutex(second).AcquireAsync(LongWait);
 
-        var refused = await Should.ThrowAsync<LockOrderException>(() => Locks.Mutex(first).AcquireAsync(LongWait).WithPatience());
+        var exception = await Should.ThrowAsync<LockOrderException>(() => Locks.Mutex(first).AcquireAsync(LongWait).WithPatience());
 
-        (refused.Name.Value, refused.Held.Value).ShouldBe((first, second));
+        (exception.Name.Value, exception.Held.Value).ShouldBe((first, second));
         await using var withoutWait = (await Locks.Mutex(first).TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task Several_locks_are_refused_if_the_order_of_their_names_is_against_the_lock_order()
+    public async Task AllOf_is_rejected_when_its_name_order_violates_the_lock_order()
     {
         await Should.ThrowAsync<LockOrderException>(() => Locks.AllOf("user:1", "order:1").AcquireAsync(LongWait).WithPatience());
         await using var both = await Locks.AllOf("order:2", "order:1").AcquireAsync(LongWait);

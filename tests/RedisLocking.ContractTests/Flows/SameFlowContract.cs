@@ -16,48 +16,48 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     [InlineData(HeldAs.Reader, HeldAs.Writer)]
     [InlineData(HeldAs.Writer, HeldAs.Reader)]
     [InlineData(HeldAs.Writer, HeldAs.Writer)]
-    public Task A_flow_that_asks_for_the_lock_that_it_runs_under_is_refused_with_its_name(HeldAs held, HeldAs asked) =>
+    public Task Flow_that_requests_the_lock_it_runs_under_gets_an_exception_with_the_lock_name(HeldAs held, HeldAs requested) =>
         Locks.Lock(held, "order:42").RunAsync(async (lease, ct) =>
         {
             foreach (var wait in new[] { TimeSpan.Zero, Timeout.InfiniteTimeSpan })
             {
-                ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(asked, "order:42").TryAcquireAsync(wait, ct).WithPatience()));
-                ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(asked, "order:42").AcquireAsync(wait, ct).WithPatience()));
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").TryAcquireAsync(wait, ct).WithPatience()));
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").AcquireAsync(wait, ct).WithPatience()));
             }
 
-            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(asked, "order:42").RunAsync((_, _) => Task.CompletedTask, ct)));
+            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").RunAsync((_, _) => Task.CompletedTask, ct)));
             lease.ThrowIfLost();
         }).WithPatience();
 
     [Fact]
-    public Task What_the_flow_calls_and_what_branches_off_of_it_is_refused_too() =>
+    public Task Task_started_by_the_flow_cannot_request_the_lock_of_the_flow() =>
         Locks.Mutex("order:42").RunAsync((_, ct) => Task.Run(
             async () =>
-                ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(
                     () => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithPatience())), ct)).WithPatience();
 
     [Fact]
-    public Task An_outer_lock_of_the_flow_is_refused_too() =>
+    public Task Nested_flow_cannot_request_an_outer_lock() =>
         Locks.Mutex("order:42").RunAsync((_, ct) => Locks.Mutex("stock:7").RunAsync(
             async (_, _) =>
-                ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())), ct))
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())), ct))
                     .WithPatience();
 
     [Fact]
-    public async Task One_of_several_locks_is_refused_wherever_it_stands()
+    public async Task Reentrant_request_is_rejected_when_either_call_uses_AllOf()
     {
         await Locks.AllOf("stock:7", "order:42").RunAsync(async (_, ct) =>
-            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())))
+            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())))
                 .WithPatience();
         await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
-            ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(
+            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(
                 () => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithPatience()))).WithPatience();
 
         await using var free = await Locks.AllOf("stock:7", "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
     [Fact]
-    public Task Another_lock_and_another_permit_of_one_semaphore_are_granted() =>
+    public Task Flow_can_acquire_another_lock_and_another_permit_of_its_semaphore() =>
         Locks.Semaphore("smtp", 2).RunAsync(async (_, ct) =>
         {
             await using var permit = await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero, ct).WithPatience();
@@ -65,11 +65,11 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
         }).WithPatience();
 
     [Fact]
-    public async Task A_lock_that_the_flow_released_is_granted_again()
+    public async Task Flow_can_reacquire_a_lock_that_it_released()
     {
         var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var flow = new LockLeaseAccessor().Enter(lease);
-        ShouldBeRefused(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait).WithPatience()));
+        ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait).WithPatience()));
 
         await lease.DisposeAsync();
 
@@ -77,12 +77,12 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     }
 
     [Fact]
-    public Task Another_flow_is_told_that_somebody_else_holds_the_lock() =>
+    public Task Another_flow_gets_a_normal_conflict() =>
         Locks.Mutex("order:42").RunAsync(async (_, ct) =>
             (await OutsideOfTheFlow.RunAsync(() => Locks.Mutex("order:42").TryAcquireAsync(ct).AsTask()).WithPatience()).ShouldBeNull()).WithPatience();
 
     [Fact]
-    public async Task A_lock_of_that_name_of_another_provider_is_another_lock()
+    public async Task Flow_can_acquire_a_lock_with_the_same_name_from_another_provider()
     {
         using var others = new InMemoryLockProvider();
         await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
@@ -92,20 +92,20 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     }
 
     [Fact]
-    public async Task What_a_flow_left_running_may_take_the_lock_when_the_flow_has_left_it()
+    public async Task Background_task_can_acquire_the_lock_after_its_parent_flow_has_released_it()
     {
         var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var later = Task.CompletedTask;
         await Locks.Mutex("order:42").RunAsync((_, _) =>
         {
-            later = TakeLaterAsync();
+            later = AcquireLaterAsync();
             return Task.CompletedTask;
         }).WithPatience();
 
         left.SetResult();
         await later.WithPatience();
 
-        async Task TakeLaterAsync()
+        async Task AcquireLaterAsync()
         {
             await left.Task;
             await using var lease = await Locks.Mutex("order:42").AcquireAsync(LongWait);
@@ -113,7 +113,7 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     }
 
     [Fact]
-    public Task The_lease_of_the_work_is_that_of_its_flow() =>
+    public Task Accessor_returns_the_lease_of_the_running_work() =>
         Locks.AllOf("stock:7", "order:42").RunAsync((lease, _) =>
         {
             var flow = new LockLeaseAccessor();
@@ -122,9 +122,9 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
             return Task.CompletedTask;
         }).WithPatience();
 
-    private static void ShouldBeRefused(LockHeldByFlowException refused)
+    private static void ShouldBeRejected(LockHeldByFlowException exception)
     {
-        refused.Name.ShouldBe(new LockName("order:42"));
-        refused.Message.ShouldStartWith("Lock 'order:42' is already held by this async flow, which would wait for itself.");
+        exception.Name.ShouldBe(new LockName("order:42"));
+        exception.Message.ShouldStartWith("Lock 'order:42' is already held by this async flow, which would wait for itself.");
     }
 }

@@ -15,7 +15,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     public async Task Nested_calls_run_under_the_outer_lease_which_only_the_outer_call_releases(HeldAs kind)
     {
         var order = Locks.Lock(kind, "order:42", Shared);
-        var rival = OtherLocks.Rival(kind, "order:42");
+        var competitor = OtherLocks.ConflictingLock(kind, "order:42");
         List<FencingToken> tokens = [];
 
         await order.RunAsync(async (outer, stop) =>
@@ -26,10 +26,10 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
 
             tokens.ShouldBe([outer.FencingToken, outer.FencingToken]);
             outer.ThrowIfLost();
-            (await OutsideOfTheFlow.RunAsync(() => rival.TryAcquireAsync().AsTask())).ShouldBeNull();
+            (await OutsideOfTheFlow.RunAsync(() => competitor.TryAcquireAsync().AsTask())).ShouldBeNull();
         }).WithPatience();
 
-        await using var next = await rival.AcquireAsync(LongWait).WithPatience();
+        await using var next = await competitor.AcquireAsync(LongWait).WithPatience();
 
         Task RecordAsync(ILockLease lease, CancellationToken stop)
         {
@@ -41,7 +41,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_finished_AllOf_leaves_no_callback_on_the_lease_that_it_has_shared(bool readsLostBeforeRelease)
+    public async Task Completed_AllOf_leaves_no_callback_on_the_lease_that_it_shared(bool readsLostBeforeRelease)
     {
         var partition = Locks.Mutex("partition", Shared);
         CancellationToken finished = default, unfinished = default;
@@ -62,7 +62,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     }
 
     [Fact]
-    public async Task The_holder_of_another_flow_is_not_shared()
+    public async Task Lease_of_another_flow_is_not_shared()
     {
         var entered = new TaskCompletionSource();
         var done = new TaskCompletionSource();
@@ -80,7 +80,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     }
 
     [Fact]
-    public async Task A_call_without_the_option_is_refused_also_inside_one_that_shares()
+    public async Task Call_without_ShareHeld_is_rejected_even_inside_a_call_that_shares()
     {
         var sharing = Locks.AllOf(Locks.Mutex("a", Shared), Locks.Mutex("b", Shared));
 
@@ -92,15 +92,15 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     [Fact]
     public async Task The_lease_of_another_provider_is_not_shared()
     {
-        await using var stranger = CreateStranger();
-        await stranger.ConnectAsync();
+        await using var otherStore = CreateIsolatedProvider();
+        await otherStore.ConnectAsync();
 
-        await stranger.Locks.Mutex("order:42").RunAsync(async (outer, stop) =>
-            (await Locks.Mutex("order:42", Shared).RunAsync(IdOfAsync, stop)).ShouldNotBe(outer.LeaseId)).WithPatience();
+        await otherStore.Locks.Mutex("order:42").RunAsync(async (outer, stop) =>
+            (await Locks.Mutex("order:42", Shared).RunAsync(GetLeaseIdAsync, stop)).ShouldNotBe(outer.LeaseId)).WithPatience();
     }
 
     [Fact]
-    public async Task Of_several_locks_it_shares_the_held_ones_and_takes_the_others()
+    public async Task AllOf_shares_the_held_locks_and_acquires_the_others()
     {
         var both = Locks.AllOf(Locks.Mutex("b", Shared), Locks.Mutex("a", Shared));
 
@@ -110,8 +110,8 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
                 async (inner, stopInner) =>
                 {
                     inner.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
-                    (await Locks.Mutex("a", Shared).RunAsync(IdOfAsync, stopInner)).ShouldBe(outer.LeaseId);
-                    (await Locks.Mutex("b", Shared).RunAsync(IdOfAsync, stopInner)).ShouldBe(inner.LeaseId);
+                    (await Locks.Mutex("a", Shared).RunAsync(GetLeaseIdAsync, stopInner)).ShouldBe(outer.LeaseId);
+                    (await Locks.Mutex("b", Shared).RunAsync(GetLeaseIdAsync, stopInner)).ShouldBe(inner.LeaseId);
                     (await OutsideOfTheFlow.RunAsync(() => OtherLocks.Mutex("b").TryAcquireAsync().AsTask())).ShouldBeNull();
                 },
                 stop);
@@ -123,20 +123,20 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     }
 
     [Fact]
-    public async Task A_task_that_asks_after_the_outer_call_has_ended_takes_the_lock_itself()
+    public async Task Task_that_runs_after_the_outer_call_completes_acquires_the_lock_itself()
     {
         var order = Locks.Mutex("order:42", Shared);
         var ended = new TaskCompletionSource();
-        var (outerId, later) = await order.RunAsync((outer, _) => Task.FromResult((outer.LeaseId, AskLaterAsync()))).WithPatience();
+        var (outerId, later) = await order.RunAsync((outer, _) => Task.FromResult((outer.LeaseId, AcquireLaterAsync()))).WithPatience();
 
         ended.SetResult();
 
         (await later.WithPatience()).ShouldNotBe(outerId);
 
-        async Task<string> AskLaterAsync()
+        async Task<string> AcquireLaterAsync()
         {
             await ended.Task;
-            return await order.RunAsync(LongWait, IdOfAsync);
+            return await order.RunAsync(LongWait, GetLeaseIdAsync);
         }
     }
 
@@ -169,18 +169,18 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     }
 
     [Fact]
-    public async Task An_outer_lease_that_would_free_the_lock_before_the_MinHold_is_not_shared()
+    public async Task Outer_lease_without_the_requested_MinHold_is_not_shared()
     {
         var throttled = Locks.Mutex("order:42", Shared with { MinHold = TimeSpan.FromMinutes(1) });
 
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(
             () => Locks.Mutex("order:42").RunAsync((_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience());
 
-        refused.Message.ShouldContain("MinHold of 00:01:00");
+        exception.Message.ShouldContain("MinHold of 00:01:00");
         await throttled.RunAsync(LongWait, (_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience();
     }
 
     private static Task NothingAsync(ILockLease lease, CancellationToken stop) => Task.CompletedTask;
 
-    private static Task<string> IdOfAsync(ILockLease lease, CancellationToken stop) => Task.FromResult(lease.LeaseId);
+    private static Task<string> GetLeaseIdAsync(ILockLease lease, CancellationToken stop) => Task.FromResult(lease.LeaseId);
 }

@@ -28,18 +28,18 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     [InlineData(HeldAs.Reader, HeldAs.Mutex, "a different lock type")]
     [InlineData(HeldAs.Mutex, HeldAs.Reader, "a different lock type")]
     [InlineData(HeldAs.Permit, HeldAs.Mutex, "a different lock type")]
-    public async Task A_lease_that_keeps_out_fewer_callers_is_not_shared(HeldAs held, HeldAs wanted, string reason)
+    public async Task Lease_that_excludes_fewer_callers_than_requested_is_not_shared(HeldAs held, HeldAs wanted, string reason)
     {
         var outer = held == HeldAs.Permit ? Locks.Semaphore("catalog", 3) : Locks.Lock(held, "catalog");
 
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(() =>
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(() =>
             outer.RunAsync((_, stop) => Locks.Lock(wanted, "catalog", Shared).RunAsync(NothingAsync, stop)).WithPatience());
 
-        refused.Message.ShouldContain(reason);
+        exception.Message.ShouldContain(reason);
     }
 
     [Fact]
-    public async Task A_semaphore_takes_no_second_permit()
+    public async Task Nested_semaphore_call_with_ShareHeld_acquires_no_second_permit()
     {
         var mails = Locks.Semaphore("mails", 3, Shared);
 
@@ -50,7 +50,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     }
 
     [Fact]
-    public async Task A_loss_stops_the_nested_call_and_refuses_the_next_one()
+    public async Task Lost_lease_cancels_the_nested_call_and_rejects_the_next_one()
     {
         var order = Locks.Mutex("order:42", Shared);
         var ranAgain = false;
@@ -100,7 +100,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     }
 
     [Fact]
-    public void An_election_is_refused() => Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", Shared)).Message.ShouldContain("ShareHeld");
+    public void Election_rejects_ShareHeld() => Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", Shared)).Message.ShouldContain("ShareHeld");
 
     private static Task NothingAsync(ILockLease lease, CancellationToken stop) => Task.CompletedTask;
 }

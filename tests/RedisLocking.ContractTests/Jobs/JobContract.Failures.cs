@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.Jobs;
 public abstract partial class JobContract<TFixture>
 {
     [Fact]
-    public async Task A_waiting_server_takes_over_a_run_that_fails()
+    public async Task Waiting_instance_takes_over_a_run_that_fails()
     {
         var first = await StartAsync(Job, Monday);
         var takeover = StartAsync(OtherJob, Monday);
@@ -37,7 +37,7 @@ public abstract partial class JobContract<TFixture>
     }
 
     [Fact]
-    public async Task An_occurrence_is_given_up_after_the_attempts_of_all_servers_and_the_next_one_has_new_attempts()
+    public async Task Occurrence_is_given_up_after_MaxAttempts_across_instances_and_the_next_one_starts_fresh()
     {
         foreach (var job in new[] { Job, OtherJob, Job })
             await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(Monday, Fail));
@@ -51,7 +51,7 @@ public abstract partial class JobContract<TFixture>
     }
 
     [Fact]
-    public async Task A_greater_limit_lets_an_occurrence_run_that_was_given_up()
+    public async Task Greater_MaxAttempts_lets_an_occurrence_that_was_given_up_run_again()
     {
         var once = Locks.Job("report", new() { MaxAttempts = 1 });
         await Should.ThrowAsync<IOException>(() => once.RunOnceAsync(Monday, Fail));
@@ -61,7 +61,7 @@ public abstract partial class JobContract<TFixture>
     }
 
     [Fact]
-    public async Task A_run_that_its_caller_cancels_uses_up_no_attempt()
+    public async Task Run_that_its_caller_cancels_does_not_count_as_an_attempt()
     {
         var once = Locks.Job("report", new() { MaxAttempts = 1 });
         using var stop = new CancellationTokenSource();
@@ -79,7 +79,7 @@ public abstract partial class JobContract<TFixture>
     }
 
     [Fact]
-    public async Task Work_that_ends_although_its_caller_cancels_is_complete()
+    public async Task Work_that_finishes_despite_cancellation_is_recorded_as_complete()
     {
         using var stop = new CancellationTokenSource();
 

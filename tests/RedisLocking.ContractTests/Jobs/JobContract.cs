@@ -15,7 +15,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     private IDistributedJob OtherJob => OtherLocks.Job("report");
 
     [Fact]
-    public async Task A_late_server_skips_the_occurrence_and_runs_the_next_one()
+    public async Task Late_instance_skips_a_completed_occurrence_and_runs_the_next_one()
     {
         (await Job.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
 
@@ -26,7 +26,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task Of_many_callers_one_runs_each_occurrence()
+    public async Task Exactly_one_concurrent_caller_runs_each_occurrence()
     {
         for (var day = 0; day < 10; day++)
         {
@@ -42,7 +42,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task A_run_holds_the_mutex_of_its_name_and_a_call_with_a_limited_wait_is_busy()
+    public async Task Run_holds_the_mutex_of_the_job_and_a_call_without_a_wait_returns_Busy()
     {
         var first = await StartAsync(Job, Tuesday);
 
@@ -56,7 +56,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task The_status_shows_the_progress()
+    public async Task Job_status_reports_the_last_started_and_completed_occurrences()
     {
         var before = await OtherJob.GetStatusAsync().WithPatience();
         before.ShouldBe(new JobStatus(before.Now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null));
@@ -70,7 +70,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [TimedFact]
-    public async Task The_first_registration_is_kept_and_is_no_run()
+    public async Task First_registration_time_is_kept_and_does_not_count_as_a_run()
     {
         var first = await Job.RegisterAsync().WithPatience();
         (first.Registered, first.LastStarted, first.LastSuccess).ShouldBe((first.Now, null, null));
@@ -83,7 +83,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task The_record_keeps_the_last_scheduler_and_that_of_the_last_attempt()
+    public async Task Job_record_keeps_the_last_scheduler_and_the_scheduler_of_the_last_attempt()
     {
         JobScheduler shop = new("Shöp") { Environment = "Staging", Schedule = "0 2 * * * (UTC)" }, billing = new("Billing");
         await Locks.Job("report", new() { Scheduler = shop }).RecordSchedulerAsync(Monday).AsTask().WithPatience();
@@ -95,7 +95,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task A_least_hold_follows_a_run_but_not_a_call_that_finds_nothing_to_do()
+    public async Task MinHold_applies_after_a_run_but_not_after_a_call_that_runs_nothing()
     {
         var options = new JobOptions { MaxAttempts = 1, Lease = new() { MinHold = TimeSpan.FromHours(1) } };
         await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Monday, Fail));
@@ -107,7 +107,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task The_Unix_time_0_is_refused_once_the_job_has_had_a_real_occurrence()
+    public async Task Unix_epoch_is_rejected_once_the_job_has_had_a_real_occurrence()
     {
         (await Job.RunOnceAsync(DateTimeOffset.UnixEpoch, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
         await Job.RunOnceAsync(Monday, Succeed).WithPatience();
@@ -127,7 +127,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task The_current_time_and_a_default_are_refused_as_an_occurrence()
+    public async Task Occurrence_with_fractional_seconds_or_the_default_value_is_rejected()
     {
         foreach (var occurrence in new[] { Monday.AddMilliseconds(1), default })
             (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(occurrence, MustNotRun)))
@@ -135,7 +135,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public async Task A_server_with_a_wrong_date_cannot_make_the_others_skip()
+    public async Task Occurrence_too_far_in_the_future_is_rejected()
     {
         var now = DateTimeOffset.FromUnixTimeSeconds((await Job.GetStatusAsync().WithPatience()).Now.ToUnixTimeSeconds());
 
@@ -146,7 +146,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
-    public void Options_that_cannot_work_are_refused()
+    public void Invalid_job_options_are_rejected()
     {
         Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { MaxAttempts = 0 })).Message.ShouldContain("1 or more");
         Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { Wait = TimeSpan.FromSeconds(-1) })).Message.ShouldContain("0 or more");

@@ -11,12 +11,12 @@ public abstract partial class EveryKindContract<TFixture>
     public async Task A_lease_that_was_held_for_its_MaxHold_is_lost_and_leaves_the_lock_to_a_waiter(HeldAs kind)
     {
         var lost = await Locks.Lock(kind, "order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var told = lost.Lost.CancelledAsync();
-        var waiting = OtherLocks.Rival(kind, "order:42").AcquireAsync(LongWait).AsTask();
+        var notified = lost.Lost.CancelledAsync();
+        var waiting = OtherLocks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.PassAsync(MaxHold);
 
-        await told;
+        await notified;
         var loss = Should.Throw<LockLostException>(lost.ThrowIfLost);
         loss.Name.ShouldBe(new LockName("order:42"));
         loss.Message.ShouldContain("order:42");
@@ -31,7 +31,7 @@ public abstract partial class EveryKindContract<TFixture>
 
     [TimedTheory]
     [OfferedKinds]
-    public async Task A_lease_outlives_its_ttl_as_long_as_it_is_held(HeldAs kind)
+    public async Task Held_lease_is_renewed_beyond_its_TTL(HeldAs kind)
     {
         // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
         var ttl = TimeSpan.FromSeconds(5);
@@ -40,13 +40,13 @@ public abstract partial class EveryKindContract<TFixture>
         await Provider.PassAsync(1.3 * ttl);
 
         lease.ThrowIfLost();
-        (await OtherLocks.Rival(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task A_disposed_provider_grants_nothing(HeldAs kind)
+    public async Task Disposed_provider_rejects_acquisitions(HeldAs kind)
     {
         var before = Locks.Lock(kind, "order:42");
         await Provider.DisposeLocksAsync();
@@ -58,7 +58,7 @@ public abstract partial class EveryKindContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_disposed_provider_tells_its_holders_and_lets_them_release(HeldAs kind)
+    public async Task Disposed_provider_notifies_its_holders_and_lets_them_release(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var lost = lease.Lost.CancelledAsync();
@@ -73,10 +73,10 @@ public abstract partial class EveryKindContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_disposed_provider_ends_the_waits_of_its_callers(HeldAs kind)
+    public async Task Disposed_provider_fails_its_waiters(HeldAs kind)
     {
         await using var holder = await OtherLocks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = Locks.Rival(kind, "order:42").AcquireAsync(LongWait).AsTask();
+        var waiting = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.DisposeLocksAsync();
 

@@ -6,10 +6,10 @@ public abstract partial class EveryKindContract<TFixture>
 {
     [Theory]
     [OfferedKinds]
-    public async Task A_waiter_is_granted_the_lock_when_it_is_released(HeldAs kind)
+    public async Task Waiter_acquires_the_lock_when_it_is_released(HeldAs kind)
     {
         var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = OtherLocks.Rival(kind, "order:42").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
         waiting.IsCompleted.ShouldBeFalse();
 
         (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -21,11 +21,11 @@ public abstract partial class EveryKindContract<TFixture>
 
     [TimedTheory]
     [OfferedKinds]
-    public async Task A_wait_that_runs_out_ends_with_null_or_a_conflict(HeldAs kind)
+    public async Task Wait_that_times_out_returns_null_or_throws_a_conflict(HeldAs kind)
     {
         await using var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var tried = Locks.Rival(kind, "order:42").TryAcquireAsync(ShortWait).AsTask();
-        var wanted = Locks.Rival(kind, "order:42").AcquireAsync(ShortWait).AsTask();
+        var tried = Locks.ConflictingLock(kind, "order:42").TryAcquireAsync(ShortWait).AsTask();
+        var wanted = Locks.ConflictingLock(kind, "order:42").AcquireAsync(ShortWait).AsTask();
 
         await Provider.PassAsync(ShortWait);
 
@@ -38,12 +38,12 @@ public abstract partial class EveryKindContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_cancelled_wait_ends_and_leaves_its_place_to_the_next_waiter(HeldAs kind)
+    public async Task Canceled_wait_throws_and_the_next_waiter_acquires_the_lock(HeldAs kind)
     {
         using var cancellation = new CancellationTokenSource();
         var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var first = Locks.Rival(kind, "order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
-        var second = Locks.Rival(kind, "order:42").AcquireAsync(LongWait).AsTask();
+        var first = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var second = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await cancellation.CancelAsync();
         var cancelled = await Should.ThrowAsync<OperationCanceledException>(() => first.WithPatience());
@@ -56,24 +56,24 @@ public abstract partial class EveryKindContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_wait_cancelled_in_the_moment_of_the_grant_never_leaks_the_lock(HeldAs kind)
+    public async Task Cancellation_that_races_with_the_acquisition_never_leaks_the_lock(HeldAs kind)
     {
         for (var round = 0; round < 100; round++)
         {
             using var cancellation = new CancellationTokenSource();
             var holder = await Locks.Lock(kind, "order:42").AcquireAsync(LongWait).WithPatience();
-            var waiting = TakeAndLeaveAsync(cancellation.Token);
+            var waiting = AcquireAndReleaseAsync(cancellation.Token);
 
             await Task.WhenAll(Task.Run(cancellation.Cancel), Task.Run(() => holder.DisposeAsync().AsTask()), waiting).WithPatience();
 
-            await using var next = await Locks.Rival(kind, "order:42").AcquireAsync(LongWait).WithPatience();
+            await using var next = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).WithPatience();
         }
 
-        async Task TakeAndLeaveAsync(CancellationToken cancellationToken)
+        async Task AcquireAndReleaseAsync(CancellationToken cancellationToken)
         {
             try
             {
-                await using var lease = await Locks.Rival(kind, "order:42").AcquireAsync(LongWait, cancellationToken);
+                await using var lease = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait, cancellationToken);
             }
             catch (OperationCanceledException)
             {
@@ -84,7 +84,7 @@ public abstract partial class EveryKindContract<TFixture>
 
     [Theory]
     [OfferedKinds]
-    public async Task A_token_that_is_cancelled_already_takes_nothing(HeldAs kind)
+    public async Task Acquire_with_a_canceled_token_acquires_nothing(HeldAs kind)
     {
         var cancelled = new CancellationToken(canceled: true);
 
@@ -94,6 +94,6 @@ public abstract partial class EveryKindContract<TFixture>
             await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait, cancelled).WithPatience());
         }
 
-        await using var lease = await Locks.Rival(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 }

@@ -11,7 +11,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 {
     [Theory]
     [OfferedKinds]
-    public async Task A_free_lock_is_granted(HeldAs kind)
+    public async Task Free_lock_is_acquired(HeldAs kind)
     {
         await using var lease = await Locks.Lock(kind, "order:42").TryAcquireAsync().WithPatience();
 
@@ -26,7 +26,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
     [Theory]
     [OfferedKinds]
-    public async Task A_lease_that_is_released_in_the_background_never_refuses_its_own_process(HeldAs kind)
+    public async Task Background_release_never_causes_a_conflict_in_its_own_process(HeldAs kind)
     {
         for (var round = 0; round < 5; round++)
         {
@@ -34,7 +34,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
             await lease.DisposeAsync();
 
-            await using var next = await Locks.Rival(kind, "order:42").TryAcquireAsync().WithPatience();
+            await using var next = await Locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience();
             next.ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(lease.FencingToken);
             (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
         }
@@ -42,14 +42,14 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
     [Theory]
     [OfferedKinds]
-    public async Task A_conflict_names_the_lock_and_says_when_to_ask_again(HeldAs kind)
+    public async Task Conflict_includes_the_lock_name_and_RetryAfter(HeldAs kind)
     {
         await using var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            (await locks.Rival(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-            var conflict = await Should.ThrowAsync<LockConflictException>(() => locks.Rival(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience());
+            (await locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+            var conflict = await Should.ThrowAsync<LockConflictException>(() => locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience());
             conflict.Name.ShouldBe(new LockName("order:42"));
             conflict.Message.ShouldContain("order:42");
             conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));
@@ -58,7 +58,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
     [Theory]
     [OfferedKinds]
-    public async Task Releasing_and_disposing_again_is_harmless_and_never_frees_the_next_holders_lock(HeldAs kind)
+    public async Task Repeated_release_and_disposal_never_free_the_lock_of_the_next_holder(HeldAs kind)
     {
         var first = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -69,7 +69,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
         await first.DisposeAsync();
 
         second.ThrowIfLost();
-        (await Locks.Rival(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
         (await second.ReleaseAsync().WithPatience()).ShouldBeTrue();
         Should.Throw<LockLostException>(first.ThrowIfLost).Message.ShouldContain("released");
         first.Lost.IsCancellationRequested.ShouldBeFalse();
@@ -77,7 +77,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
     [Theory]
     [OfferedKinds]
-    public async Task Tokens_rise_with_every_grant_of_a_lock_by_any_provider(HeldAs kind)
+    public async Task Tokens_increase_with_every_acquisition_by_any_provider(HeldAs kind)
     {
         var tokens = new List<FencingToken>();
         for (var grant = 0; grant < 50; grant++)
@@ -85,8 +85,8 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
             var provider = grant % 3 == 0 ? OtherLocks : Locks;
             await using (var lease = await provider.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience())
                 tokens.Add(lease.FencingToken);
-            await using (var rival = await provider.Rival(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience())
-                tokens.Add(rival.FencingToken);
+            await using (var competitor = await provider.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience())
+                tokens.Add(competitor.FencingToken);
         }
 
         tokens.ShouldBe(tokens.Distinct().Order());
@@ -94,12 +94,12 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
     [Theory]
     [OfferedKinds]
-    public void A_lock_without_a_name_is_refused(HeldAs kind) =>
+    public void Null_lock_name_is_rejected(HeldAs kind) =>
         Should.Throw<ArgumentNullException>(() => Locks.Lock(kind, null!)).ParamName.ShouldBe("name");
 
     [Theory]
     [OfferedKinds]
-    public async Task A_wait_below_zero_is_refused_with_the_locks_name(HeldAs kind)
+    public async Task Negative_wait_is_rejected_with_the_lock_name(HeldAs kind)
     {
         foreach (var wait in new[] { TimeSpan.FromTicks(-1), TimeSpan.FromMilliseconds(-2), TimeSpan.MinValue })
         {

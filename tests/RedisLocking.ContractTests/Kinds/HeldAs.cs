@@ -33,6 +33,6 @@ public static class HeldAsLocks
     };
 
     /// <summary>Returns a lock with the same name that conflicts with the specified kind.</summary>
-    public static IDistributedLock Rival(this ILockProvider locks, HeldAs kind, LockName name, LeaseOptions? options = null) =>
+    public static IDistributedLock ConflictingLock(this ILockProvider locks, HeldAs kind, LockName name, LeaseOptions? options = null) =>
         locks.Lock(kind == HeldAs.Reader ? HeldAs.Writer : kind, name, options);
 }

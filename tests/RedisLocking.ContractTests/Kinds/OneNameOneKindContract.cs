@@ -11,14 +11,14 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
 {
     [Theory]
     [MemberData(nameof(HeldAsLocks.Mixed), MemberType = typeof(HeldAsLocks))]
-    public async Task A_name_that_is_held_as_another_kind_is_unavailable(HeldAs held, HeldAs asked, string sentence)
+    public async Task A_name_that_is_held_as_another_kind_is_unavailable(HeldAs held, HeldAs requested, string sentence)
     {
         await using var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            var now = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(asked, "order:42").TryAcquireAsync().WithPatience());
-            var waited = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(asked, "order:42").AcquireAsync(LongWait).WithPatience());
+            var now = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").TryAcquireAsync().WithPatience());
+            var waited = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").AcquireAsync(LongWait).WithPatience());
 
             now.Name.ShouldBe(new LockName("order:42"));
             now.Message.ShouldContain($"'order:42' {sentence}: a name stands for one kind of lock");
@@ -34,14 +34,14 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
     [InlineData(HeldAs.Reader, HeldAs.Permit)]
     [InlineData(HeldAs.Writer, HeldAs.Mutex)]
     [InlineData(HeldAs.Permit, HeldAs.Writer)]
-    public async Task A_name_that_is_free_again_may_be_any_kind(HeldAs held, HeldAs asked)
+    public async Task Released_name_can_be_acquired_as_any_kind(HeldAs held, HeldAs requested)
     {
         var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = OtherLocks.Rival(held, "order:42").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(held, "order:42").AcquireAsync(LongWait).AsTask();
         await holder.DisposeAsync();
         await (await waiting.WithPatience()).DisposeAsync();
 
-        await using var next = await OtherLocks.Lock(asked, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.Lock(requested, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         next.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }

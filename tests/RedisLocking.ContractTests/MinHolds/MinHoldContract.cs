@@ -10,7 +10,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
 {
     [Theory]
     [OfferedKinds]
-    public async Task The_release_ends_the_lease_at_once_and_the_lock_stays_taken(HeldAs kind)
+    public async Task Release_invalidates_the_lease_immediately_and_MinHold_keeps_the_lock_held(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -19,15 +19,15 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
 
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("was released");
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
-        await ShouldBeTakenAsync(kind, "report");
+        await ShouldBeHeldAsync(kind, "report");
     }
 
     [TimedTheory]
     [OfferedKinds]
-    public async Task A_waiter_of_another_process_gets_it_when_the_time_has_passed(HeldAs kind)
+    public async Task Waiter_in_another_process_acquires_the_lock_when_MinHold_elapses(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = OtherLocks.Rival(kind, "report").AcquireAsync(LongWait).AsTask();
+        var waiting = OtherLocks.ConflictingLock(kind, "report").AcquireAsync(LongWait).AsTask();
 
         await lease.DisposeAsync();
         await PassBriefAsync();
@@ -38,10 +38,10 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
 
     [TimedTheory]
     [OfferedKinds]
-    public async Task It_does_not_pass_to_a_waiter_of_the_same_process_before_the_time(HeldAs kind)
+    public async Task Lock_is_not_passed_to_a_local_waiter_before_MinHold_elapses(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = Locks.Rival(kind, "report", Briefly).AcquireAsync(LongWait).AsTask();
+        var waiting = Locks.ConflictingLock(kind, "report", Briefly).AcquireAsync(LongWait).AsTask();
 
         await lease.DisposeAsync();
         await PassBriefAsync();
@@ -51,7 +51,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     }
 
     [TimedFact]
-    public async Task A_lease_that_was_held_for_longer_frees_its_lock_at_the_release()
+    public async Task Lease_held_longer_than_MinHold_frees_its_lock_on_release()
     {
         var lease = await Locks.Mutex("report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Provider.PassAsync(1.1 * Brief);
@@ -62,7 +62,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     }
 
     [Fact]
-    public async Task Zero_frees_the_lock_at_the_release()
+    public async Task Zero_MinHold_frees_the_lock_on_release()
     {
         await Locks.Mutex("report", new() { MinHold = TimeSpan.Zero }).RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
@@ -72,25 +72,25 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Work_that_fails_keeps_it_too(bool inBackground)
+    public async Task MinHold_applies_when_the_work_fails(bool inBackground)
     {
         var report = Locks.Mutex("report", AnHour with { ReleaseInBackground = inBackground });
 
         await Should.ThrowAsync<IOException>(() => report.RunAsync((_, _) => throw new IOException("The disk is full.")).WithPatience());
 
-        await ShouldBeTakenAsync(HeldAs.Mutex, "report");
+        await ShouldBeHeldAsync(HeldAs.Mutex, "report");
     }
 
     [Fact]
-    public async Task It_may_be_longer_than_MaxHold()
+    public async Task MinHold_can_be_longer_than_MaxHold()
     {
         await Locks.Mutex("report", AnHour with { MaxHold = TimeSpan.FromMinutes(1) }).RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
-        await ShouldBeTakenAsync(HeldAs.Mutex, "report");
+        await ShouldBeHeldAsync(HeldAs.Mutex, "report");
     }
 
     [TimedFact]
-    public async Task A_lease_that_is_lost_keeps_nothing()
+    public async Task MinHold_does_not_apply_to_a_lost_lease()
     {
         var maxHold = TimeSpan.FromSeconds(2);
         var lease = await Locks.Mutex("report", AnHour with { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -109,9 +109,9 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     }
 
     [TimedFact]
-    public async Task The_time_of_several_locks_counts_from_the_grant_of_the_last()
+    public async Task MinHold_of_multiple_locks_is_measured_from_the_last_acquisition()
     {
-        var both = await TakeBothLateAsync(Briefly, locks => locks.AcquireAsync(LongWait));
+        var both = await AcquireBothLateAsync(Briefly, locks => locks.AcquireAsync(LongWait));
 
         await both.DisposeAsync();
 
@@ -122,9 +122,9 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     }
 
     [TimedFact]
-    public async Task The_MaxHold_of_each_of_several_locks_counts_from_its_own_grant()
+    public async Task MaxHold_of_each_of_multiple_locks_is_measured_from_its_own_acquisition()
     {
-        await using var both = await TakeBothLateAsync(Briefly with { MaxHold = 4 * Brief }, locks => locks.AcquireAsync(LongWait));
+        await using var both = await AcquireBothLateAsync(Briefly with { MaxHold = 4 * Brief }, locks => locks.AcquireAsync(LongWait));
 
         await Provider.PassAsync(3 * Brief);
 
@@ -132,25 +132,25 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     }
 
     [Fact]
-    public async Task Each_of_several_locks_has_its_own()
+    public async Task Each_of_multiple_locks_has_its_own_MinHold()
     {
         await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
-        await ShouldBeTakenAsync(HeldAs.Mutex, "a");
+        await ShouldBeHeldAsync(HeldAs.Mutex, "a");
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
     }
 
     [TimedTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_caller_that_does_not_get_all_of_several_locks_keeps_none(bool waits)
+    public async Task MinHold_does_not_apply_when_AllOf_fails_to_acquire_every_lock(bool waits)
     {
         await using var held = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var asking = Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b", AnHour)).TryAcquireAsync(waits ? ShortWait : TimeSpan.Zero).AsTask();
+        var acquiring = Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b", AnHour)).TryAcquireAsync(waits ? ShortWait : TimeSpan.Zero).AsTask();
 
         await Provider.PassAsync(waits ? ShortWait : TimeSpan.Zero);
 
-        (await asking.WithPatience()).ShouldBeNull();
+        (await acquiring.WithPatience()).ShouldBeNull();
         await ShouldBeFreeAsync(HeldAs.Mutex, "a");
     }
 }

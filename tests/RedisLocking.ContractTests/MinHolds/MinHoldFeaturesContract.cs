@@ -9,7 +9,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task A_semaphore_gives_as_many_grants_in_the_time_as_it_has_permits()
+    public async Task Semaphore_allows_one_acquisition_per_permit_during_MinHold()
     {
         var mails = Locks.Semaphore("mails", 3, AnHour);
 
@@ -21,18 +21,18 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     }
 
     [Fact]
-    public async Task A_released_reader_keeps_out_writers_and_no_readers()
+    public async Task MinHold_of_a_released_reader_blocks_writers_but_not_readers()
     {
         await Locks.ReadLock("catalog", AnHour).RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
         await OtherLocks.ReadLock("catalog").RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
-        await ShouldBeTakenAsync(HeldAs.Reader, "catalog");
+        await ShouldBeHeldAsync(HeldAs.Reader, "catalog");
     }
 
     [Theory]
     [OfferedKinds]
-    public async Task A_handle_that_another_process_releases_keeps_the_lock_and_has_ended(HeldAs kind)
+    public async Task Handle_released_by_another_process_is_invalid_and_MinHold_keeps_its_lock_held(HeldAs kind)
     {
         var handle = await Locks.Lock(kind, "report", AnHour).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
         var detached = OtherLocks.Attach(new LeaseHandle(handle!.Value));
@@ -43,25 +43,25 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         (await detached.RenewAsync().WithPatience()).ShouldBeFalse();
         (await detached.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithPatience());
-        await ShouldBeTakenAsync(kind, "report");
+        await ShouldBeHeldAsync(kind, "report");
     }
 
     [Fact]
-    public async Task A_lease_that_came_from_a_handle_keeps_the_locks_that_have_one()
+    public async Task Lease_obtained_from_a_handle_applies_MinHold_only_to_the_locks_that_have_one()
     {
         var lease = await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).AcquireAsync(TimeSpan.Zero).WithPatience();
         var held = await OtherLocks.Attach(await lease.DetachAsync().WithPatience()).HoldAsync().WithPatience();
 
         (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
-        await ShouldBeTakenAsync(HeldAs.Mutex, "a");
+        await ShouldBeHeldAsync(HeldAs.Mutex, "a");
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
     }
 
     [TimedTheory]
     [InlineData(HeldAs.Mutex)]
     [InlineData(HeldAs.Permit)]
-    public async Task The_time_of_a_handle_counts_from_the_grant(HeldAs kind)
+    public async Task MinHold_of_a_handle_is_measured_from_the_acquisition(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Provider.PassAsync(ShortWait);
@@ -70,14 +70,14 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
 
         await detached.ReleaseAsync().WithPatience();
 
-        var rest = (await Administration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
-        rest.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value - (1.9 * ShortWait));
+        var remainder = (await Administration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+        remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value - (1.9 * ShortWait));
     }
 
     [TimedTheory]
     [InlineData(HeldAs.Mutex)]
     [InlineData(HeldAs.Permit)]
-    public async Task A_handle_that_is_released_after_the_time_frees_its_lock(HeldAs kind)
+    public async Task Handle_released_after_MinHold_frees_its_lock(HeldAs kind)
     {
         var handle = await Locks.Lock(kind, "report", Briefly).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
         await Provider.PassAsync(1.1 * Brief);
@@ -88,9 +88,9 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     }
 
     [TimedFact]
-    public async Task The_time_of_a_handle_of_several_locks_counts_from_the_grant_of_the_last()
+    public async Task MinHold_of_a_handle_for_multiple_locks_is_measured_from_the_last_acquisition()
     {
-        var detached = OtherLocks.Attach((await TakeBothLateAsync(Briefly, locks => locks.TryAcquireDetachedAsync(LongWait)))!);
+        var detached = OtherLocks.Attach((await AcquireBothLateAsync(Briefly, locks => locks.TryAcquireDetachedAsync(LongWait)))!);
 
         await detached.ReleaseAsync().WithPatience();
 
@@ -103,7 +103,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     }
 
     [TimedFact]
-    public async Task A_handle_that_is_never_released_ends_by_its_TTL()
+    public async Task Handle_that_is_never_released_expires_by_its_TTL_despite_MinHold()
     {
         var lease = await Locks.Mutex("report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.DetachAsync(ShortWait).WithPatience();
@@ -115,22 +115,22 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
 
     [Theory]
     [OfferedKinds]
-    public async Task An_administrator_sees_who_released_it_and_can_end_the_rest(HeldAs kind)
+    public async Task Administration_shows_the_MinHold_remainder_and_can_force_release_it(HeldAs kind)
     {
         await Locks.Lock(kind, "report", AnHour with { Owner = "night shift", MaxHold = TimeSpan.FromMinutes(1) })
             .RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
-        var rest = (await OtherAdministration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
-        (rest.Owner, rest.ProcessId).ShouldBe(("night shift", Environment.ProcessId));
-        rest.LeaseId.ShouldContain("/released-");
-        rest.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value);
+        var remainder = (await OtherAdministration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+        (remainder.Owner, remainder.ProcessId).ShouldBe(("night shift", Environment.ProcessId));
+        remainder.LeaseId.ShouldContain("/released-");
+        remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value);
 
         (await OtherAdministration.ForceReleaseAsync("report").WithPatience()).ShouldNotBeNull();
         await ShouldBeFreeAsync(kind, "report");
     }
 
     [Fact]
-    public async Task Upgrades_and_downgrades_are_refused_and_the_lease_goes_on()
+    public async Task MinHold_rejects_upgrades_and_downgrades_and_the_lease_remains_valid()
     {
         await using var reader = await Locks.ReadLock("a", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var writer = await Locks.WriteLock("b", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -143,5 +143,5 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     }
 
     [Fact]
-    public void An_election_is_refused() => Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", AnHour)).Message.ShouldContain("MinHold");
+    public void Election_rejects_MinHold() => Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", AnHour)).Message.ShouldContain("MinHold");
 }

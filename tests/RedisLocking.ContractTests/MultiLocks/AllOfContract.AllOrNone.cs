@@ -10,7 +10,7 @@ public abstract partial class AllOfContract<TFixture>
     [InlineData("a")]
     [InlineData("b")]
     [InlineData("c")]
-    public async Task When_one_is_held_none_is_kept_and_the_conflict_names_it(string held)
+    public async Task AllOf_keeps_no_lock_when_one_is_held_and_the_conflict_identifies_it(string held)
     {
         await using var holder = await OtherLocks.Mutex(held).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -23,18 +23,18 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [Fact]
-    public async Task Two_callers_that_do_not_wait_never_refuse_each_other_both()
+    public async Task Exactly_one_of_two_concurrent_AllOf_callers_succeeds_without_a_wait()
     {
         for (var round = 0; round < 100; round++)
         {
             using var start = new Barrier(2);
             var leases = await Task.WhenAll(
-                Task.Run(() => AskAsync(Locks, "a", "b", "c")),
-                Task.Run(() => AskAsync(OtherLocks, "c", "b", "a"))).WithPatience();
+                Task.Run(() => TryAcquireAllAsync(Locks, "a", "b", "c")),
+                Task.Run(() => TryAcquireAllAsync(OtherLocks, "c", "b", "a"))).WithPatience();
 
             await leases.OfType<ILockLease>().ShouldHaveSingleItem().DisposeAsync();
 
-            Task<ILockLease?> AskAsync(ILockProvider locks, params string[] names)
+            Task<ILockLease?> TryAcquireAllAsync(ILockProvider locks, params string[] names)
             {
                 var all = locks.AllOf(Array.ConvertAll(names, name => new LockName(name)));
                 start.SignalAndWait(TimeSpan.FromSeconds(30)).ShouldBeTrue();

@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.MultiLocks;
 public abstract partial class AllOfContract<TFixture>
 {
     [Fact]
-    public void No_lock_at_all_is_refused()
+    public void AllOf_rejects_an_empty_or_null_list_of_locks()
     {
         Should.Throw<ArgumentException>(() => Locks.AllOf((IReadOnlyList<IDistributedLock>)[]))
             .Message.ShouldContain("AllOf takes 1 to 1,000 locks; 0 were passed.");
@@ -15,11 +15,11 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [Fact]
-    public void A_thousand_and_one_locks_are_refused() =>
+    public void AllOf_rejects_1001_locks() =>
         Should.Throw<ArgumentException>(() => Locks.AllOf(Many(1001))).Message.ShouldContain("AllOf takes 1 to 1,000 locks; 1001 were passed.");
 
     [Fact]
-    public async Task A_thousand_locks_are_taken()
+    public async Task AllOf_acquires_1000_locks()
     {
         await using var lease = await Locks.AllOf(Many(1000)).AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(Patience.ForWork);
 
@@ -28,14 +28,14 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [Fact]
-    public void The_same_name_twice_is_refused_by_its_name()
+    public void AllOf_rejects_a_duplicate_name()
     {
         Should.Throw<ArgumentException>(() => Locks.AllOf("a", "b", "a")).Message.ShouldContain("Lock 'a' occurs twice");
         Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.AllOf("a", "b"), Locks.Mutex("b"))).Message.ShouldContain("Lock 'b' occurs twice");
     }
 
     [Fact]
-    public void A_lock_of_another_provider_is_refused_by_its_name()
+    public void AllOf_rejects_a_lock_of_another_provider()
     {
         using var others = new InMemoryLockProvider();
 
@@ -45,11 +45,11 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [Fact]
-    public async Task A_wait_below_zero_is_refused()
+    public async Task AllOf_rejects_a_negative_wait()
     {
-        var refused = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(-1)).WithPatience());
+        var exception = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(-1)).WithPatience());
 
-        refused.ParamName.ShouldBe("wait");
+        exception.ParamName.ShouldBe("wait");
     }
 
     private static LockName[] Many(int count) =>

@@ -7,7 +7,7 @@ public abstract partial class AllOfContract<TFixture>
     [Theory]
     [InlineData("a", "b")]
     [InlineData("b", "a")]
-    public async Task Who_waits_gets_them_all_once_they_are_free_in_whatever_order(string first, string last)
+    public async Task AllOf_acquires_all_locks_regardless_of_the_order_in_which_they_become_free(string first, string last)
     {
         var early = await OtherLocks.Mutex(first).AcquireAsync(TimeSpan.Zero).WithPatience();
         var late = await OtherLocks.Mutex(last).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -23,7 +23,7 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [TimedFact]
-    public async Task A_wait_that_runs_out_keeps_none_and_the_conflict_names_what_was_held()
+    public async Task AllOf_that_times_out_keeps_no_lock_and_the_conflict_identifies_the_held_one()
     {
         await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = Locks.AllOf("c", "b", "a").AcquireAsync(ShortWait).AsTask();
@@ -37,7 +37,7 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [Fact]
-    public async Task A_wait_that_is_cancelled_keeps_none()
+    public async Task Canceled_AllOf_keeps_no_lock()
     {
         using var cancellation = new CancellationTokenSource();
         await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -51,7 +51,7 @@ public abstract partial class AllOfContract<TFixture>
     }
 
     [Fact]
-    public async Task Opposite_orders_of_the_same_locks_all_get_through()
+    public async Task AllOf_callers_with_opposite_lock_orders_do_not_deadlock()
     {
         var inside = 0;
         string[][] orders = [["a", "b", "c"], ["c", "b", "a"], ["b", "c", "a"], ["c", "a"]];
@@ -75,7 +75,7 @@ public abstract partial class AllOfContract<TFixture>
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
-    public async Task A_token_that_is_cancelled_already_takes_nothing(int wait)
+    public async Task AllOf_with_a_canceled_token_acquires_nothing(int wait)
     {
         var cancelled = new CancellationToken(canceled: true);
 

@@ -8,7 +8,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task All_of_them_are_held_by_one_lease_that_is_named_after_the_first()
+    public async Task AllOf_holds_all_locks_with_one_lease_that_has_the_name_of_the_first()
     {
         await using var lease = (await Locks.AllOf("b", "a", "c").TryAcquireAsync().WithPatience()).ShouldNotBeNull();
 
@@ -23,7 +23,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     }
 
     [Fact]
-    public async Task A_release_frees_all_of_them_and_again_it_is_harmless()
+    public async Task Releasing_a_composite_lease_frees_all_locks_and_is_idempotent()
     {
         var lease = await Locks.AllOf("b", "a").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -41,22 +41,22 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     }
 
     [TimedFact]
-    public async Task It_is_lost_with_any_of_them_and_gives_back_the_others()
+    public async Task Composite_lease_is_lost_with_any_of_its_locks_and_releases_the_others()
     {
         var maxHold = TimeSpan.FromSeconds(2);
         var lease = await Locks.AllOf(Locks.Mutex("a"), Locks.Mutex("b", new LeaseOptions { MaxHold = maxHold })).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var told = lease.Lost.CancelledAsync();
+        var notified = lease.Lost.CancelledAsync();
 
         await Provider.PassAsync(maxHold);
 
-        await told;
+        await notified;
         Should.Throw<LockLostException>(lease.ThrowIfLost).Name.ShouldBe(new LockName("b"));
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
         await using var next = await OtherLocks.AllOf("a", "b").AcquireAsync(LongWait).WithPatience();
     }
 
     [Fact]
-    public async Task One_lock_alone_is_that_lock()
+    public async Task AllOf_with_one_lock_behaves_like_that_lock()
     {
         await using var lease = await Locks.AllOf("a").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -66,7 +66,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     }
 
     [Fact]
-    public async Task One_that_stands_for_several_counts_as_those()
+    public async Task Nested_AllOf_is_flattened()
     {
         var pair = Locks.AllOf("b", "c");
 
@@ -76,7 +76,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     }
 
     [Fact]
-    public async Task A_disposed_provider_grants_nothing_and_tells_the_holder()
+    public async Task Disposed_provider_rejects_AllOf_and_notifies_its_holder()
     {
         var before = Locks.AllOf("a", "b");
         var lease = await Locks.AllOf("c", "d").AcquireAsync(TimeSpan.Zero).WithPatience();

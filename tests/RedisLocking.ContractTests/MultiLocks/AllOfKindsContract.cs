@@ -8,7 +8,7 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task Locks_of_all_kinds_are_taken_together()
+    public async Task AllOf_acquires_locks_of_all_kinds_together()
     {
         await using (await Locks.AllOf(Locks.ReadLock("catalog"), Locks.WriteLock("prices"), Locks.Semaphore("smtp", 2), Locks.Mutex("order:42"))
             .AcquireAsync(TimeSpan.Zero).WithPatience())
@@ -24,7 +24,7 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     }
 
     [Fact]
-    public async Task When_one_is_held_as_another_kind_none_is_kept()
+    public async Task AllOf_keeps_no_lock_when_one_is_held_as_another_kind()
     {
         await using var holder = await OtherLocks.Semaphore("b", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -35,7 +35,7 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     }
 
     [Fact]
-    public async Task A_failure_half_way_keeps_none()
+    public async Task AllOf_that_fails_partway_keeps_no_lock()
     {
         var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = Locks.AllOf("c", "b", "a").AcquireAsync(LongWait).AsTask();
@@ -49,6 +49,6 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     }
 
     [Fact]
-    public void The_same_name_as_two_kinds_is_refused_by_its_name() =>
+    public void AllOf_rejects_the_same_name_as_two_kinds() =>
         Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.ReadLock("a"), Locks.WriteLock("a"))).Message.ShouldContain("Lock 'a' occurs twice");
 }

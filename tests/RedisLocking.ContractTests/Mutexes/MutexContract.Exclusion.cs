@@ -8,7 +8,7 @@ public abstract partial class MutexContract<TFixture>
     private const int RoundsEach = 25;
 
     [Fact]
-    public async Task An_unprotected_counter_loses_nothing_under_the_lock()
+    public async Task Mutex_protects_a_counter_from_lost_updates()
     {
         var counter = 0;
         var tokens = new List<FencingToken>();
@@ -33,7 +33,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task Of_many_that_ask_at_once_exactly_one_is_granted_the_lock()
+    public async Task Exactly_one_concurrent_caller_acquires_the_mutex()
     {
         var leases = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker =>
             Task.Run(() => (worker % 2 == 0 ? Locks : OtherLocks).Mutex("register:alice").TryAcquireAsync().AsTask()))).WithPatience();

@@ -13,7 +13,7 @@ public abstract partial class MutexContract<TFixture>
     ];
 
     [Fact]
-    public async Task Any_name_makes_a_lock_and_no_two_names_make_the_same_one()
+    public async Task Any_name_is_valid_and_distinct_names_are_distinct_locks()
     {
         var leases = new List<ILockLease>();
         foreach (var name in AwkwardNames)

@@ -19,7 +19,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task Work_does_not_run_while_somebody_else_holds_the_lock()
+    public async Task Work_does_not_run_while_another_caller_holds_the_lock()
     {
         await using var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithPatience();
         var ran = false;
@@ -37,7 +37,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task Work_waits_for_the_lock_where_it_may()
+    public async Task RunAsync_with_a_wait_runs_the_work_after_the_lock_is_released()
     {
         var ran = false;
         var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -51,7 +51,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [TimedFact]
-    public async Task Work_returns_its_result_and_may_wait_for_the_lock_in_each_form()
+    public async Task RunAsync_overloads_return_the_result_and_honor_the_wait()
     {
         var mine = Locks.Mutex("nightly-report");
         var other = OtherLocks.Mutex("nightly-report");
@@ -71,7 +71,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task What_the_work_throws_reaches_the_caller_and_the_lock_is_released()
+    public async Task Exception_from_the_work_reaches_the_caller_and_the_lock_is_released()
     {
         var mutex = Locks.Mutex("nightly-report");
 
@@ -101,7 +101,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [TimedFact]
-    public async Task Work_that_outlasts_its_lease_unawares_ends_with_the_loss()
+    public async Task RunAsync_throws_when_the_work_completes_after_its_lease_was_lost()
     {
         var running = Locks.Mutex("nightly-report", new LeaseOptions { MaxHold = MaxHold }).RunAsync(async (lease, _) =>
         {
@@ -113,7 +113,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task The_callers_cancellation_reaches_the_work_and_is_no_loss()
+    public async Task Caller_cancellation_reaches_the_work_and_is_not_reported_as_a_loss()
     {
         using var cancellation = new CancellationTokenSource();
         var mutex = Locks.Mutex("nightly-report");

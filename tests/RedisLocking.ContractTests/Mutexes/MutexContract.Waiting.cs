@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.Mutexes;
 public abstract partial class MutexContract<TFixture>
 {
     [Fact]
-    public async Task A_waiter_of_another_provider_is_granted_the_lock_when_it_is_released()
+    public async Task Waiter_of_another_provider_acquires_the_mutex_when_it_is_released()
     {
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = OtherLocks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
@@ -17,7 +17,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task A_free_lock_is_granted_without_a_wait_to_one_who_would_wait()
+    public async Task Free_mutex_is_acquired_immediately_even_with_a_wait()
     {
         await using var lease = await Locks.Mutex("order:42").TryAcquireAsync(LongWait).WithPatience();
 
@@ -25,7 +25,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task Waiters_are_served_in_the_order_in_which_they_came()
+    public async Task Waiters_are_served_in_arrival_order()
     {
         var served = new List<int>();
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -36,15 +36,15 @@ public abstract partial class MutexContract<TFixture>
 
         served.ShouldBe(Enumerable.Range(0, 8));
 
-        async Task WaitAndLeaveAsync(int place)
+        async Task WaitAndLeaveAsync(int position)
         {
             await using var lease = await Locks.Mutex("order:42").AcquireAsync(LongWait);
-            served.Add(place);
+            served.Add(position);
         }
     }
 
     [TimedFact]
-    public async Task A_wait_that_ran_out_leaves_its_place_to_the_next_waiter()
+    public async Task Next_waiter_acquires_the_mutex_after_an_earlier_wait_times_out()
     {
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var first = Locks.Mutex("order:42").TryAcquireAsync(ShortWait).AsTask();
@@ -58,18 +58,18 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task The_longest_waits_wait_until_the_lock_is_free()
+    public async Task Infinite_and_maximum_waits_last_until_the_lock_is_free()
     {
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var infinite = TakeAndLeaveAsync(Timeout.InfiniteTimeSpan);
-        var longest = TakeAndLeaveAsync(TimeSpan.MaxValue);
+        var infinite = AcquireAndReleaseAsync(Timeout.InfiniteTimeSpan);
+        var longest = AcquireAndReleaseAsync(TimeSpan.MaxValue);
         infinite.IsCompleted.ShouldBeFalse();
         longest.IsCompleted.ShouldBeFalse();
 
         await holder.DisposeAsync();
         await Task.WhenAll(infinite, longest).WithPatience();
 
-        async Task TakeAndLeaveAsync(TimeSpan wait)
+        async Task AcquireAndReleaseAsync(TimeSpan wait)
         {
             await using var lease = await Locks.Mutex("order:42").AcquireAsync(wait);
         }

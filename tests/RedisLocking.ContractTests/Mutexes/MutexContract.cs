@@ -13,7 +13,7 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public async Task A_held_lock_is_refused_to_the_same_lock_object_too()
+    public async Task Held_mutex_cannot_be_acquired_again_through_the_same_lock_object()
     {
         var mutex = Locks.Mutex("order:42");
         await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -23,7 +23,7 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     }
 
     [Fact]
-    public async Task A_held_lock_is_refused_to_another_provider_until_it_is_released()
+    public async Task Held_mutex_cannot_be_acquired_by_another_provider_until_it_is_released()
     {
         var mine = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
@@ -34,7 +34,7 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     }
 
     [Fact]
-    public async Task A_release_answers_true_and_frees_the_lock()
+    public async Task Release_returns_true_and_frees_the_lock()
     {
         var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -45,31 +45,31 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     }
 
     [Fact]
-    public async Task Releases_at_the_same_time_all_get_the_one_answer()
+    public async Task Concurrent_releases_of_a_lease_all_return_true()
     {
         var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => Task.Run(() => lease.ReleaseAsync().AsTask()))).WithPatience();
+        var results = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => Task.Run(() => lease.ReleaseAsync().AsTask()))).WithPatience();
 
-        answers.ShouldAllBe(released => released);
+        results.ShouldAllBe(released => released);
     }
 
     [TimedFact]
-    public async Task A_release_is_no_loss_but_ends_the_right_to_write()
+    public async Task Release_does_not_signal_Lost_but_makes_ThrowIfLost_throw()
     {
         var lease = await Locks.Mutex("order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var askedBefore = lease.Lost;
+        var lostBeforeRelease = lease.Lost;
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
         await Provider.PassAsync(2 * MaxHold);
 
-        askedBefore.IsCancellationRequested.ShouldBeFalse();
+        lostBeforeRelease.IsCancellationRequested.ShouldBeFalse();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("released");
     }
 
     [Fact]
-    public async Task A_lease_id_names_machine_and_process_and_is_never_used_twice()
+    public async Task Lease_ID_is_unique_and_includes_the_machine_and_process()
     {
         var ids = new List<string>();
         for (var grant = 0; grant < 50; grant++)

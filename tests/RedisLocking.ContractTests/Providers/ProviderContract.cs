@@ -20,7 +20,7 @@ public abstract class ProviderContract(ProviderFixture fixture, DeadlockOptions?
     protected ILockAdministration OtherAdministration => Provider.OtherAdministration;
 
     /// <summary>Creates a provider over a separate store that shares no locks with this test.</summary>
-    protected TestedProvider CreateStranger() => fixture.Create();
+    protected TestedProvider CreateIsolatedProvider() => fixture.Create();
 
     public ValueTask InitializeAsync() => Provider.ConnectAsync();
 

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.ReadWrite;
 public abstract partial class ReadWriteContract<TFixture>
 {
     [Fact]
-    public async Task No_writer_ever_meets_anybody_and_every_token_of_a_writer_is_greater_than_the_readers_before_it()
+    public async Task Writer_is_exclusive_and_its_token_is_greater_than_those_of_previous_readers()
     {
         const int workers = 16, rounds = 20;
         int readers = 0, writers = 0;

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.ReadWrite;
 public abstract partial class ReadWriteContract<TFixture>
 {
     [Fact]
-    public async Task A_writer_that_waits_lets_no_later_reader_in()
+    public async Task Waiting_writer_blocks_later_readers()
     {
         var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
@@ -24,7 +24,7 @@ public abstract partial class ReadWriteContract<TFixture>
     }
 
     [Fact]
-    public async Task Readers_at_the_head_of_the_queue_are_granted_together_and_those_behind_a_writer_after_it()
+    public async Task Readers_at_the_head_of_the_queue_acquire_together_and_later_readers_wait_for_the_writer()
     {
         var holder = await Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var together = Enumerable.Range(0, 4).Select(_ => Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToList();
@@ -47,7 +47,7 @@ public abstract partial class ReadWriteContract<TFixture>
     }
 
     [TimedFact]
-    public async Task A_writer_whose_wait_runs_out_lets_in_the_readers_behind_it()
+    public async Task Writer_that_times_out_admits_the_readers_behind_it()
     {
         await using var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var writing = Locks.WriteLock("catalog").TryAcquireAsync(ShortWait).AsTask();
@@ -63,7 +63,7 @@ public abstract partial class ReadWriteContract<TFixture>
     }
 
     [Fact]
-    public async Task A_writer_that_is_cancelled_lets_in_the_readers_behind_it()
+    public async Task Canceled_writer_admits_the_readers_behind_it()
     {
         using var cancellation = new CancellationTokenSource();
         await using var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -81,7 +81,7 @@ public abstract partial class ReadWriteContract<TFixture>
     }
 
     [Fact]
-    public async Task Writers_are_served_in_the_order_in_which_they_came()
+    public async Task Writers_are_served_in_arrival_order()
     {
         var served = new List<int>();
         var holder = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -92,10 +92,10 @@ public abstract partial class ReadWriteContract<TFixture>
 
         served.ShouldBe(Enumerable.Range(0, 8));
 
-        async Task WriteAsync(int place)
+        async Task WriteAsync(int position)
         {
             await using var lease = await Locks.WriteLock("catalog").AcquireAsync(LongWait);
-            served.Add(place);
+            served.Add(position);
         }
     }
 

@@ -10,7 +10,7 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task Readers_hold_together()
+    public async Task Readers_hold_the_lock_concurrently()
     {
         var readers = new List<ILockLease>();
         for (var reader = 0; reader < 16; reader++)
@@ -26,7 +26,7 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     }
 
     [Fact]
-    public async Task A_writer_holds_alone()
+    public async Task Writer_holds_the_lock_exclusively()
     {
         await using var writer = await Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -38,7 +38,7 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     }
 
     [Fact]
-    public async Task A_writer_is_refused_until_the_last_reader_left()
+    public async Task Writer_cannot_acquire_the_lock_until_the_last_reader_releases_it()
     {
         var first = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var last = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -54,16 +54,16 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     }
 
     [TimedFact]
-    public async Task A_readers_lost_lease_leaves_the_other_readers_theirs()
+    public async Task Lost_read_lease_does_not_affect_other_readers()
     {
         var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
         var lost = await Locks.ReadLock("catalog", options).AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var kept = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var told = lost.Lost.CancelledAsync();
+        var notified = lost.Lost.CancelledAsync();
 
         await Provider.PassAsync(TimeSpan.FromSeconds(2));
 
-        await told;
+        await notified;
         (await lost.ReleaseAsync().WithPatience()).ShouldBeFalse();
         kept.ThrowIfLost();
         kept.Lost.IsCancellationRequested.ShouldBeFalse();

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.ReadWrite;
 public abstract partial class UpgradeContract<TFixture>
 {
     [Fact]
-    public async Task A_writer_becomes_a_reader_and_lets_in_the_readers_that_wait_next()
+    public async Task Downgrade_admits_the_readers_at_the_head_of_the_queue()
     {
         var writer = await WriteAsync(Locks);
         var reading = Enumerable.Range(0, 3).Select(_ => Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToList();
@@ -27,7 +27,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task The_writers_lease_has_ended_then_as_if_it_were_released()
+    public async Task Downgrade_invalidates_the_write_lease_as_if_it_were_released()
     {
         var writer = await WriteAsync(Locks);
         var lost = writer.Lost;
@@ -45,7 +45,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task A_lease_goes_up_and_down_as_often_as_it_likes()
+    public async Task Lease_can_be_upgraded_and_downgraded_repeatedly()
     {
         var lease = await ReadAsync(Locks);
         var tokens = new List<FencingToken> { lease.FencingToken };

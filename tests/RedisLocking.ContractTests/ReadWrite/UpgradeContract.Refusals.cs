@@ -73,7 +73,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task A_wait_below_zero_and_a_cancelled_token_change_nothing()
+    public async Task Upgrade_with_a_negative_wait_or_a_canceled_token_changes_nothing()
     {
         await using var reader = await ReadAsync(Locks);
         var cancelled = new CancellationToken(canceled: true);

@@ -9,11 +9,11 @@ public abstract partial class UpgradeContract<TFixture>
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public async Task Work_that_upgrades_its_lease_returns_and_leaves_the_lock_free(bool isOneOfSeveral, bool releasesWriter)
+    public async Task Work_that_upgrades_its_lease_returns_and_leaves_the_lock_free(bool isComposite, bool releasesWriter)
     {
-        var result = await Catalog(isOneOfSeveral).RunAsync(async (lease, stop) =>
+        var result = await Catalog(isComposite).RunAsync(async (lease, stop) =>
         {
-            var writer = await ReaderOf(lease).UpgradeAsync(TimeSpan.Zero, stop);
+            var writer = await GetReader(lease).UpgradeAsync(TimeSpan.Zero, stop);
             if (releasesWriter)
                 await writer.DisposeAsync();
             stop.ThrowIfCancellationRequested();
@@ -25,7 +25,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task Work_may_change_its_mode_several_times()
+    public async Task Work_can_upgrade_and_downgrade_its_lease_multiple_times()
     {
         var ran = await Locks.WriteLock("catalog").TryRunAsync(async (writer, stop) =>
         {
@@ -52,11 +52,11 @@ public abstract partial class UpgradeContract<TFixture>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Work_is_cancelled_when_the_lease_of_its_upgrade_is_lost(bool isOneOfSeveral)
+    public async Task Work_is_cancelled_when_the_lease_of_its_upgrade_is_lost(bool isComposite)
     {
-        var loss = await Should.ThrowAsync<LockLostException>(() => Catalog(isOneOfSeveral).RunAsync(async (lease, stop) =>
+        var loss = await Should.ThrowAsync<LockLostException>(() => Catalog(isComposite).RunAsync(async (lease, stop) =>
         {
-            await using var writer = await ReaderOf(lease).UpgradeAsync(TimeSpan.Zero, stop);
+            await using var writer = await GetReader(lease).UpgradeAsync(TimeSpan.Zero, stop);
             await Administration.ForceReleaseAsync("catalog", CancellationToken.None);
             await Task.Delay(Timeout.InfiniteTimeSpan, stop);
         }).WithPatience());
@@ -67,7 +67,7 @@ public abstract partial class UpgradeContract<TFixture>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Work_that_does_not_notice_the_loss_of_its_upgrade_ends_with_that_loss(bool releasesWriter) =>
+    public Task RunAsync_throws_when_the_work_does_not_detect_the_loss_of_its_upgrade(bool releasesWriter) =>
         Should.ThrowAsync<LockLostException>(() => Locks.ReadLock("catalog").RunAsync(async (reader, stop) =>
         {
             var writer = await reader.UpgradeAsync(TimeSpan.Zero, stop);
@@ -89,15 +89,15 @@ public abstract partial class UpgradeContract<TFixture>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Work_that_detaches_its_lease_returns_the_handle_which_keeps_the_lock(bool isOneOfSeveral)
+    public async Task Work_that_detaches_its_lease_returns_the_handle_which_keeps_the_lock(bool isComposite)
     {
-        var handle = await Catalog(isOneOfSeveral).RunAsync((lease, stop) => lease.DetachAsync(cancellationToken: stop).AsTask()).WithPatience();
+        var handle = await Catalog(isComposite).RunAsync((lease, stop) => lease.DetachAsync(cancellationToken: stop).AsTask()).WithPatience();
 
         (await OtherLocks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
-    private static ILockLease ReaderOf(ILockLease lease) => lease.Parts is [_, var reader] ? reader : lease;
+    private static ILockLease GetReader(ILockLease lease) => lease.Parts is [_, var reader] ? reader : lease;
 
-    private IDistributedLock Catalog(bool isOneOfSeveral) =>
-        isOneOfSeveral ? Locks.AllOf(Locks.Mutex("index"), Locks.ReadLock("catalog")) : Locks.ReadLock("catalog");
+    private IDistributedLock Catalog(bool isComposite) =>
+        isComposite ? Locks.AllOf(Locks.Mutex("index"), Locks.ReadLock("catalog")) : Locks.ReadLock("catalog");
 }

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.ReadWrite;
 public abstract partial class UpgradeContract<TFixture>
 {
     [Fact]
-    public async Task An_upgrade_waits_for_the_other_readers_and_goes_before_the_writers()
+    public async Task Upgrade_waits_for_other_readers_and_precedes_waiting_writers()
     {
         var reader = await ReadAsync(Locks);
         var other = await ReadAsync(OtherLocks);
@@ -24,7 +24,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task While_an_upgrade_waits_no_new_reader_gets_in()
+    public async Task Pending_upgrade_blocks_new_readers()
     {
         var reader = await ReadAsync(Locks);
         var other = await ReadAsync(OtherLocks);
@@ -42,7 +42,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task A_second_upgrade_is_refused_at_once_whatever_its_wait()
+    public async Task Second_upgrade_is_rejected_immediately_regardless_of_its_wait()
     {
         var first = await ReadAsync(Locks);
         var second = await ReadAsync(OtherLocks);
@@ -59,7 +59,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task An_upgrade_without_a_wait_is_refused_while_others_read_and_leaves_the_reader_its_lease()
+    public async Task Upgrade_without_a_wait_fails_while_others_read_and_keeps_the_read_lease()
     {
         var reader = await ReadAsync(Locks);
         var other = await ReadAsync(OtherLocks);
@@ -74,7 +74,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [TimedFact]
-    public async Task An_upgrade_whose_wait_runs_out_leaves_the_reader_its_lease_and_lets_in_who_waited_behind_it()
+    public async Task Upgrade_that_times_out_keeps_the_read_lease_and_admits_the_readers_behind_it()
     {
         var reader = await ReadAsync(Locks);
         var other = await ReadAsync(Locks);
@@ -93,7 +93,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task An_upgrade_that_is_cancelled_leaves_the_reader_its_lease()
+    public async Task Canceled_upgrade_keeps_the_read_lease()
     {
         using var cancellation = new CancellationTokenSource();
         var reader = await ReadAsync(Locks);
@@ -110,7 +110,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task An_upgrade_cancelled_in_the_moment_of_its_grant_never_leaks_the_lock()
+    public async Task Cancellation_that_races_with_an_upgrade_never_leaks_the_lock()
     {
         for (var round = 0; round < 50; round++)
         {
@@ -139,7 +139,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task A_reader_that_is_released_while_its_upgrade_waits_ends_the_wait()
+    public async Task Releasing_the_reader_fails_its_pending_upgrade()
     {
         var reader = await ReadAsync(Locks);
         var other = await ReadAsync(OtherLocks);
@@ -154,7 +154,7 @@ public abstract partial class UpgradeContract<TFixture>
     }
 
     [Fact]
-    public async Task A_disposed_provider_ends_the_wait_of_an_upgrade()
+    public async Task Disposing_the_provider_fails_a_pending_upgrade()
     {
         var reader = await ReadAsync(Locks);
         await using var other = await ReadAsync(OtherLocks);

@@ -11,7 +11,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task The_only_reader_becomes_the_writer_at_once()
+    public async Task Only_reader_upgrades_immediately()
     {
         var reader = await ReadAsync(Locks);
 
@@ -30,7 +30,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     }
 
     [Fact]
-    public async Task The_readers_lease_has_ended_then_as_if_it_were_released()
+    public async Task Upgrade_invalidates_the_read_lease_as_if_it_were_released()
     {
         var reader = await ReadAsync(Locks);
         var lost = reader.Lost;
@@ -51,16 +51,16 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     }
 
     [TimedFact]
-    public async Task The_writers_lease_is_lost_like_any_other()
+    public async Task Upgraded_lease_is_lost_when_MaxHold_elapses()
     {
         var maxHold = TimeSpan.FromSeconds(2);
         var reader = await Locks.ReadLock("catalog", new LeaseOptions { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
         var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
-        var told = writer.Lost.CancelledAsync();
+        var notified = writer.Lost.CancelledAsync();
 
         await Provider.PassAsync(maxHold);
 
-        await told;
+        await notified;
         Should.Throw<LockLostException>(writer.ThrowIfLost).Message.ShouldContain("MaxHold");
         await using var next = await OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).WithPatience();
         (await writer.ReleaseAsync().WithPatience()).ShouldBeFalse();
@@ -68,7 +68,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     }
 
     [TimedFact]
-    public async Task Nothing_that_readers_count_is_lost_when_they_become_writers()
+    public async Task Read_then_upgrade_loses_no_updates()
     {
         const int workers = 12, rounds = 10;
         var counter = 0;

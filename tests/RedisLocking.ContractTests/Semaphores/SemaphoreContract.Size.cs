@@ -10,24 +10,24 @@ public abstract partial class SemaphoreContract<TFixture>
     [InlineData(int.MinValue)]
     [InlineData(1_000_001)]
     [InlineData(int.MaxValue)]
-    public void A_size_out_of_its_range_is_refused_with_the_name_and_the_limits(int permits)
+    public void Semaphore_size_out_of_range_is_rejected_with_the_name_and_the_limits(int permits)
     {
-        var refused = Should.Throw<ArgumentOutOfRangeException>(() => Locks.Semaphore("smtp", permits));
+        var exception = Should.Throw<ArgumentOutOfRangeException>(() => Locks.Semaphore("smtp", permits));
 
-        refused.ParamName.ShouldBe("permits");
-        refused.Message.ShouldContain("The permits of semaphore 'smtp' must be 1 to 1,000,000.");
+        exception.ParamName.ShouldBe("permits");
+        exception.Message.ShouldContain("The permits of semaphore 'smtp' must be 1 to 1,000,000.");
     }
 
     [Fact]
-    public async Task The_largest_size_is_a_million()
+    public async Task Semaphore_supports_a_million_permits()
     {
         await using var lease = await Locks.Semaphore("smtp", 1_000_000).AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
     [Fact]
-    public async Task A_larger_size_has_room_at_once()
+    public async Task Larger_semaphore_size_takes_effect_immediately()
     {
-        await TakeAsync(2, of: 2);
+        await AcquirePermitsAsync(2, of: 2);
         (await Locks.Semaphore("smtp", 2).TryAcquireAsync().WithPatience()).ShouldBeNull();
 
         await using var third = await OtherLocks.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -36,9 +36,9 @@ public abstract partial class SemaphoreContract<TFixture>
     }
 
     [Fact]
-    public async Task A_larger_size_lets_in_who_waited_before_who_brought_it()
+    public async Task Larger_semaphore_size_admits_existing_waiters_before_the_caller_that_set_it()
     {
-        await TakeAsync(2, of: 2);
+        await AcquirePermitsAsync(2, of: 2);
         var first = Locks.Semaphore("smtp", 2).AcquireAsync(LongWait).AsTask();
         var second = Locks.Semaphore("smtp", 4).AcquireAsync(LongWait).AsTask();
 
@@ -50,9 +50,9 @@ public abstract partial class SemaphoreContract<TFixture>
     }
 
     [Fact]
-    public async Task A_smaller_size_evicts_nobody_and_lets_nobody_in_until_there_is_room()
+    public async Task Smaller_semaphore_size_evicts_no_holder_and_admits_no_caller_until_there_is_room()
     {
-        var holders = await TakeAsync(3, of: 3);
+        var holders = await AcquirePermitsAsync(3, of: 3);
         (await Locks.Semaphore("smtp", 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
         await holders[0].DisposeAsync();
         (await OtherLocks.Semaphore("smtp", 1).TryAcquireAsync().WithPatience()).ShouldBeNull();

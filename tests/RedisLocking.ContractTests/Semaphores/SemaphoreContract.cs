@@ -8,9 +8,9 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     where TFixture : ProviderFixture
 {
     [Fact]
-    public async Task As_many_hold_as_there_are_permits()
+    public async Task Semaphore_admits_as_many_holders_as_it_has_permits()
     {
-        var holders = await TakeAsync(5, of: 5);
+        var holders = await AcquirePermitsAsync(5, of: 5);
 
         foreach (var locks in new[] { Locks, OtherLocks })
             (await locks.Semaphore("smtp", 5).TryAcquireAsync().WithPatience()).ShouldBeNull();
@@ -23,9 +23,9 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     }
 
     [Fact]
-    public async Task A_permit_that_is_given_back_twice_is_free_once()
+    public async Task Permit_that_is_released_twice_is_freed_only_once()
     {
-        var holders = await TakeAsync(2, of: 2);
+        var holders = await AcquirePermitsAsync(2, of: 2);
         await holders[0].DisposeAsync();
         await holders[0].DisposeAsync();
         (await holders[0].ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -36,10 +36,10 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     }
 
     [Fact]
-    public async Task Waiters_get_the_permits_in_the_order_in_which_they_came()
+    public async Task Waiters_acquire_permits_in_arrival_order()
     {
         var served = new List<int>();
-        var holders = await TakeAsync(2, of: 2);
+        var holders = await AcquirePermitsAsync(2, of: 2);
         var waiters = Enumerable.Range(0, 8).Select(WaitAndLeaveAsync).ToArray();
 
         await holders[1].DisposeAsync();
@@ -47,20 +47,20 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
 
         served.ShouldBe(Enumerable.Range(0, 8));
 
-        async Task WaitAndLeaveAsync(int place)
+        async Task WaitAndLeaveAsync(int position)
         {
             await using var lease = await Locks.Semaphore("smtp", 2).AcquireAsync(LongWait);
-            served.Add(place);
+            served.Add(position);
         }
     }
 
     [Fact]
-    public async Task The_last_of_many_to_leave_leaves_all_permits_free()
+    public async Task All_permits_are_free_after_the_last_holder_releases()
     {
-        foreach (var holder in await TakeAsync(100, of: 100))
+        foreach (var holder in await AcquirePermitsAsync(100, of: 100))
             (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
-        foreach (var holder in await TakeAsync(100, of: 100))
+        foreach (var holder in await AcquirePermitsAsync(100, of: 100))
             (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
@@ -68,12 +68,12 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     public async Task There_are_never_more_holders_than_permits()
     {
         const int permits = 3;
-        int holders = 0, most = 0, grants = 0;
+        int holders = 0, maxHolders = 0, grants = 0;
 
         await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithPatience();
 
         grants.ShouldBe(24 * 20);
-        most.ShouldBeInRange(1, permits);
+        maxHolders.ShouldBeInRange(1, permits);
 
         async Task WorkAsync(ILockProvider locks)
         {
@@ -81,8 +81,8 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
             {
                 await using var lease = await locks.Semaphore("smtp", permits).AcquireAsync(LongWait);
                 var now = Interlocked.Increment(ref holders);
-                for (var seen = Volatile.Read(ref most); seen < now; seen = Volatile.Read(ref most))
-                    Interlocked.CompareExchange(ref most, now, seen);
+                for (var seen = Volatile.Read(ref maxHolders); seen < now; seen = Volatile.Read(ref maxHolders))
+                    Interlocked.CompareExchange(ref maxHolders, now, seen);
                 Interlocked.Increment(ref grants);
                 await Task.Yield();
                 Interlocked.Decrement(ref holders);
@@ -90,7 +90,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         }
     }
 
-    private async Task<List<ILockLease>> TakeAsync(int permits, int of)
+    private async Task<List<ILockLease>> AcquirePermitsAsync(int permits, int of)
     {
         var holders = new List<ILockLease>();
         for (var permit = 0; permit < permits; permit++)

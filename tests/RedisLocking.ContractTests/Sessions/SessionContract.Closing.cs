@@ -5,16 +5,16 @@ namespace RedisLocking.ContractTests.Sessions;
 public abstract partial class SessionContract<TFixture>
 {
     [Fact]
-    public async Task Closing_releases_every_lease_and_tells_its_holder()
+    public async Task Closing_a_session_releases_every_lease_and_notifies_its_holder()
     {
         var session = await OpenAsync();
         var leases = await Task.WhenAll(
             Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
-        var told = leases[0].Lost;
+        var lost = leases[0].Lost;
 
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();
 
-        await Eventually.BecomesTrueAsync(() => told.IsCancellationRequested, "the holder is notified");
+        await Eventually.BecomesTrueAsync(() => lost.IsCancellationRequested, "the holder is notified");
         foreach (var lease in leases)
         {
             lease.Lost.IsCancellationRequested.ShouldBeTrue();
@@ -49,7 +49,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [TimedFact]
-    public async Task Closing_gives_a_lock_to_who_waits_for_it()
+    public async Task Closing_a_session_hands_off_its_locks_to_waiters()
     {
         var session = await OpenAsync();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -62,7 +62,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [TimedFact]
-    public async Task Closing_ends_who_waits_for_the_session_and_leaves_others_alone()
+    public async Task Closing_a_session_fails_only_its_own_waiters()
     {
         await using var holder = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var session = await OpenAsync();
@@ -80,23 +80,23 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task Closing_twice_answers_the_same_and_a_closed_session_gives_no_lock()
+    public async Task Closing_a_session_is_idempotent_and_a_closed_session_rejects_acquisitions()
     {
         var session = await OpenAsync();
-        var one = session.Mutex("order:42");
+        var mutex = session.Mutex("order:42");
 
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();
         await session.DisposeAsync();
 
         Should.Throw<ObjectDisposedException>(() => session.Mutex("order:42"));
-        await Should.ThrowAsync<ObjectDisposedException>(async () => await one.TryAcquireAsync().WithPatience());
-        await Should.ThrowAsync<ObjectDisposedException>(async () => await one.AcquireAsync(LongWait).WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(async () => await mutex.TryAcquireAsync().WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(async () => await mutex.AcquireAsync(LongWait).WithPatience());
         (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task A_close_in_the_middle_of_acquires_leaves_no_lock_held()
+    public async Task Closing_a_session_during_acquires_leaves_no_lock_held()
     {
         for (var round = 0; round < 20; round++)
         {
@@ -121,7 +121,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [TimedFact]
-    public async Task The_end_of_the_provider_ends_its_sessions()
+    public async Task Disposing_the_provider_signals_Lost_on_its_sessions_and_fails_their_waiters()
     {
         var session = await OpenAsync();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.Sessions;
 public abstract partial class SessionContract<TFixture>
 {
     [Fact]
-    public async Task A_TTL_out_of_its_range_is_refused()
+    public async Task Session_TTL_out_of_range_is_rejected()
     {
         foreach (var ttl in
             new[] { TimeSpan.Zero, LeaseOptions.MinTtl - TimeSpan.FromTicks(1), LeaseOptions.MaxTtl + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan })
@@ -13,18 +13,18 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_session_is_not_opened_for_who_has_given_up() =>
+    public async Task OpenSessionAsync_throws_for_a_canceled_token() =>
         await Should.ThrowAsync<OperationCanceledException>(async () => await Locks.OpenSessionAsync(LongTtl, new CancellationToken(canceled: true)));
 
     [Fact]
-    public async Task A_name_is_needed()
+    public async Task Session_mutex_rejects_a_null_name()
     {
         await using var session = await OpenAsync();
         Should.Throw<ArgumentNullException>(() => session.Mutex(null!));
     }
 
     [Fact]
-    public async Task A_lease_of_a_session_cannot_be_detached_and_stays_as_it_was()
+    public async Task Session_lease_cannot_be_detached_and_remains_valid()
     {
         await using var session = await OpenAsync();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -36,7 +36,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task AllOf_takes_no_lock_of_a_session()
+    public async Task AllOf_of_a_provider_rejects_session_locks()
     {
         await using var session = await OpenAsync();
 
@@ -46,7 +46,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_name_that_is_held_for_a_session_stands_for_a_mutex()
+    public async Task Name_held_by_a_session_cannot_be_acquired_as_another_kind()
     {
         await using var session = await OpenAsync();
         await using var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.Sessions;
 public abstract partial class SessionContract<TFixture>
 {
     [TimedFact]
-    public async Task Several_locks_of_a_session_are_taken_together_or_not_at_all()
+    public async Task Session_AllOf_acquires_all_locks_or_none()
     {
         await using var session = await OpenAsync();
         var both = session.AllOf(session.Mutex("b"), session.Mutex("a"));
@@ -27,7 +27,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task Locks_that_were_taken_together_end_with_their_session()
+    public async Task Composite_session_lease_is_lost_when_the_session_closes()
     {
         var session = await OpenAsync();
         var both = session.AllOf(session.Mutex("a"), session.Mutex("b"));
@@ -43,7 +43,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_session_takes_only_its_own_locks_together()
+    public async Task Session_AllOf_accepts_only_locks_of_that_session()
     {
         await using var session = await OpenAsync();
         await using var other = await OpenAsync();
@@ -92,7 +92,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [TimedFact]
-    public async Task A_candidate_campaigns_no_more_when_its_session_is_closed()
+    public async Task Closing_a_session_fails_its_pending_campaign()
     {
         await using var leads = await OtherLocks.Election("billing").CampaignAsync("first").WithPatience();
         var session = await OpenAsync();
@@ -106,7 +106,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_leadership_of_a_session_can_be_resigned_alone_and_not_detached()
+    public async Task Session_leadership_can_be_resigned_individually_but_not_detached()
     {
         await using var session = await OpenAsync();
         var leadership = await session.Election("billing").CampaignAsync("first").WithPatience();
@@ -120,7 +120,7 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
-    public async Task A_session_has_the_TTL_of_its_provider_unless_one_is_named()
+    public async Task Session_uses_the_provider_TTL_by_default()
     {
         await using var session = await Locks.OpenSessionAsync().AsTask().WithPatience();
         session.Ttl.ShouldBe(Provider.Ttl);

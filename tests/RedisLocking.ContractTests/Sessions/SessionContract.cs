@@ -13,7 +13,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     private static readonly TimeSpan LongTtl = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public async Task A_lease_of_a_session_is_one_like_any()
+    public async Task Session_lease_behaves_like_a_regular_lease()
     {
         await using var session = await OpenAsync();
         session.Ttl.ShouldBe(LongTtl);
@@ -31,7 +31,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     }
 
     [Fact]
-    public async Task Sessions_and_who_has_none_exclude_one_another()
+    public async Task Session_and_regular_mutexes_exclude_each_other()
     {
         await using var session = await OpenAsync();
         await using var other = await OpenAsync(OtherLocks);
@@ -40,15 +40,15 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
         foreach (var holder in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
         {
             await using var lease = await holder.AcquireAsync(TimeSpan.Zero).WithPatience();
-            foreach (var rival in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
-                (await rival.TryAcquireAsync().WithPatience()).ShouldBeNull();
+            foreach (var competitor in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
+                (await competitor.TryAcquireAsync().WithPatience()).ShouldBeNull();
             lease.FencingToken.ShouldBeGreaterThan(last);
             last = lease.FencingToken;
         }
     }
 
     [TimedFact]
-    public async Task Who_waits_is_served_in_order_whether_for_a_session_or_not()
+    public async Task Waiters_with_and_without_a_session_acquire_the_mutex_in_turn()
     {
         await using var session = await OpenAsync();
         await using var other = await OpenAsync(OtherLocks);
@@ -70,7 +70,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     }
 
     [Fact]
-    public async Task A_session_holds_many_locks_and_each_is_released_alone()
+    public async Task Session_holds_many_locks_and_each_can_be_released_individually()
     {
         await using var session = await OpenAsync();
         var leases = await Task.WhenAll(
@@ -84,7 +84,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     }
 
     [Fact]
-    public async Task An_administrator_sees_the_holder_with_what_is_left_of_its_session_and_takes_one_lock_away()
+    public async Task Administration_shows_a_session_lock_and_can_force_release_it_without_affecting_the_session()
     {
         await using var session = await OpenAsync();
         var taken = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -6,7 +6,7 @@ namespace RedisLocking.Hosting.Tests.Deployments;
 /// <summary>Acts as a host of version 0.3.0: it names no scheduler, takes over every open occurrence, and applies its schedule to the past.</summary>
 internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSchedule schedule, MissedRuns rule, TimeProvider time)
 {
-    private readonly IJobRecords _records = JobRecords.Of(locks);
+    private readonly IJobRecords _records = JobRecords.From(locks);
     private readonly DateTimeOffset _started = time.GetUtcNow();
 
     public async Task RunDueAsync(Action<JobRun> work)
@@ -14,10 +14,10 @@ internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSched
         while (Choose(await _records.RegisterAsync(name, default)) is { } occurrence)
         {
             await using var lease = await locks.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan);
-            if (await _records.BeginAsync(JobLease.Of(lease), occurrence, int.MaxValue, scheduler: null, default) is { Refusal: null } start)
+            if (await _records.BeginAsync(JobLease.From(lease), occurrence, int.MaxValue, scheduler: null, default) is { Rejection: null } start)
             {
                 work(new JobRun(occurrence, start.Attempt, lease));
-                await _records.CompleteAsync(JobLease.Of(lease), occurrence, default);
+                await _records.CompleteAsync(JobLease.From(lease), occurrence, default);
             }
         }
     }

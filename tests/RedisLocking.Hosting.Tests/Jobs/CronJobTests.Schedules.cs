@@ -107,7 +107,7 @@ public sealed partial class CronJobTests
     public async Task An_occurrence_that_the_entry_of_a_canary_hides_is_warned_of()
     {
         await RunUntilHalfPastAsync("1,20 * * * *");
-        await _locks.Job("report", new() { Scheduler = JobSchedulers.OfProcess with { Schedule = "50 * * * * (UTC)" } })
+        await _locks.Job("report", new() { Scheduler = JobSchedulers.ProcessDefault with { Schedule = "50 * * * * (UTC)" } })
             .RecordSchedulerAsync(Midnight + (2 * Minute));
 
         await using var restarted = await CronServer.StartAsync(_locks, _time, "1,20 * * * *", Succeed);

@@ -18,7 +18,7 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public void AddInMemoryLocking_Alone_RegistersOneProviderForAll()
+    public void AddInMemoryLocking_registers_a_singleton_provider()
     {
         using var provider = _services.AddInMemoryLocking().BuildServiceProvider(validateScopes: true);
         using var scope = provider.CreateScope();
@@ -30,7 +30,7 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public async Task AddInMemoryLocking_WithOptions_TakesThemAndTheRegisteredClock()
+    public async Task AddInMemoryLocking_uses_the_options_and_the_registered_clock()
     {
         var time = new FakeTimeProvider();
         _services.AddSingleton<TimeProvider>(time).AddInMemoryLocking(options => options.MaxHold = TimeSpan.FromSeconds(5));
@@ -43,7 +43,7 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public void AddInMemoryLocking_AfterAnotherProvider_ReplacesIt()
+    public void AddInMemoryLocking_replaces_a_previously_registered_provider()
     {
         _services.AddSingleton<ILockProvider>(_ => throw new InvalidOperationException("The application's provider was made."));
 
@@ -53,31 +53,31 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public async Task AddInMemoryLocking_BadOptions_StopTheStartWithTheOptionsName()
+    public async Task Invalid_options_fail_startup_with_the_option_name()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddInMemoryLocking(options => options.Ttl = TimeSpan.Zero);
         using var host = builder.Build();
 
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync());
+        var exception = await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync());
 
-        refused.Message.ShouldBe("InMemoryLockOptions.Ttl must be between 100 ms and 24 h; it is 00:00:00.");
+        exception.Message.ShouldBe("InMemoryLockOptions.Ttl must be between 100 ms and 24 h; it is 00:00:00.");
     }
 
     [Fact]
-    public async Task AddKeyedInMemoryLocking_BadOptionsOfOneKey_StopTheStart()
+    public async Task Invalid_options_of_a_keyed_provider_fail_startup()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddInMemoryLocking().AddKeyedInMemoryLocking("jobs", options => options.MaxHold = TimeSpan.FromMilliseconds(1));
         using var host = builder.Build();
 
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync());
+        var exception = await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync());
 
-        refused.Message.ShouldContain("InMemoryLockOptions.MaxHold must be at least 100 ms");
+        exception.Message.ShouldContain("InMemoryLockOptions.MaxHold must be at least 100 ms");
     }
 
     [Fact]
-    public async Task AddInMemoryLocking_ItsAdministration_IsThatOfItsOwnLocks()
+    public async Task Each_registered_administration_sees_only_the_locks_of_its_provider()
     {
         _services.AddInMemoryLocking().AddKeyedInMemoryLocking(Region.North);
         await using var provider = _services.BuildServiceProvider();
@@ -88,7 +88,7 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public async Task AddKeyedInMemoryLocking_TwoKeys_AreTwoProvidersWithTheirOwnOptions()
+    public async Task Keyed_providers_are_separate_and_have_their_own_options()
     {
         var time = new FakeTimeProvider();
         _services.AddSingleton<TimeProvider>(time)
@@ -106,7 +106,7 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public async Task Container_Disposed_DisposesTheProvider()
+    public async Task Disposing_the_container_disposes_the_provider()
     {
         var provider = _services.AddInMemoryLocking().BuildServiceProvider();
         var locks = provider.GetRequiredService<ILockProvider>();
@@ -117,7 +117,7 @@ public sealed class AddInMemoryLockingTests
     }
 
     [Fact]
-    public void EveryExtension_NullArgument_NamesIt()
+    public void Registration_methods_reject_null_arguments()
     {
         IServiceCollection none = null!;
 

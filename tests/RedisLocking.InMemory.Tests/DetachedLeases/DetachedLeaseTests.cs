@@ -16,7 +16,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Fact]
-    public async Task AConflict_BehindADetachedLease_HintsAtItsEnd()
+    public async Task Conflict_with_a_detached_lease_sets_RetryAfter_to_its_remaining_time()
     {
         await DetachAsync(_locks.Mutex("document:42"));
         _time.Advance(Ttl - TimeSpan.FromMilliseconds(300));
@@ -27,7 +27,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task ADetachedLease_ToTheTick_EndsWhenItsTtlHasRunOut()
+    public async Task Detached_lease_expires_when_its_TTL_elapses_and_not_a_tick_earlier()
     {
         var detached = await DetachAsync(_locks.Mutex("document:42"));
         _time.Advance(Ttl - TimeSpan.FromTicks(1));
@@ -44,7 +44,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task ADetachedLease_HeldForHours_LastsItsTtlAfterwards()
+    public async Task Detached_lease_has_its_full_TTL_after_being_held_for_hours()
     {
         var held = await (await DetachAsync(_locks.Mutex("document:42"))).HoldAsync();
         _time.Advance(TimeSpan.FromHours(5));
@@ -61,7 +61,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task ADetachedLease_ReleasedOrLeftToADisposedProvider_LeavesNoTimer(bool release)
+    public async Task Detached_lease_leaves_no_timer_after_release_or_provider_disposal(bool release)
     {
         var detached = await DetachAsync(_locks.Mutex("document:42"));
         _time.ArmedTimers.ShouldBe(1);
@@ -75,7 +75,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task ADisposedProvider_TellsWhoHoldsADetachedLease()
+    public async Task Disposing_the_provider_notifies_the_holder_of_a_detached_lease()
     {
         var detached = await DetachAsync(_locks.Mutex("document:42"));
         var held = await detached.HoldAsync();
@@ -88,7 +88,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task AReader_DetachedWhileItWaitsToBecomeTheWriter_WaitsNoMore()
+    public async Task Detaching_a_reader_fails_its_pending_upgrade()
     {
         var reader = (IReadWriteLease)await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         await using var other = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
@@ -102,7 +102,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task ALeaseWithAMaxHold_Detached_IsNotEndedByIt()
+    public async Task MaxHold_does_not_apply_after_a_lease_is_detached()
     {
         var lease = await _locks.Mutex("document:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(10) }).AcquireAsync(TimeSpan.Zero);
         var detached = _locks.Attach(await lease.DetachAsync(Ttl));
@@ -112,6 +112,6 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         (await detached.CheckAsync()).ShouldBe(Ttl - TimeSpan.FromSeconds(30));
     }
 
-    private async Task<IDetachedLease> DetachAsync(IDistributedLock one) =>
-        _locks.Attach(await (await one.AcquireAsync(TimeSpan.Zero)).DetachAsync(Ttl));
+    private async Task<IDetachedLease> DetachAsync(IDistributedLock distributedLock) =>
+        _locks.Attach(await (await distributedLock.AcquireAsync(TimeSpan.Zero)).DetachAsync(Ttl));
 }

@@ -18,17 +18,17 @@ public sealed class DevelopmentHelpTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task A_flow_that_asks_for_its_own_lock_is_told_where_it_took_it_and_where_it_asks_again()
+    public async Task Reentrant_request_reports_where_the_lock_was_acquired_and_requested_again()
     {
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(() => ShipAsync(InvoiceAsync).WithPatience());
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(() => ShipAsync(InvoiceAsync).WithPatience());
 
-        refused.Message.ShouldMatch(@"^Lock 'order:42' is already held by this async flow, which would wait for itself\. " +
+        exception.Message.ShouldMatch(@"^Lock 'order:42' is already held by this async flow, which would wait for itself\. " +
             @"It was acquired at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.ShipAsync \(.*DevelopmentHelpTests\.cs:\d+\) " +
             @"and requested again at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.InvoiceAsync \(.*DevelopmentHelpTests\.cs:\d+\)\.$");
     }
 
     [Fact]
-    public async Task Opposite_orders_are_reported_once_with_both_places()
+    public async Task Opposite_lock_orders_are_reported_once_with_both_locations()
     {
         for (var round = 0; round < 3; round++)
         {
@@ -43,7 +43,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     }
 
     [Fact]
-    public async Task Opposite_orders_of_several_locks_and_of_outer_ones_are_reported_too()
+    public async Task Opposite_orders_are_also_reported_for_AllOf_and_outer_locks()
     {
         await _locks.AllOf("a", "b").RunAsync(Wait, (_, _) => _locks.Mutex("between").RunAsync(Wait, (_, _) => _locks.Mutex("c").RunAsync(Wait, Nothing)));
         await _locks.Mutex("c").RunAsync(Wait, (_, _) => _locks.AllOf("x", "b").RunAsync(Wait, Nothing));
@@ -52,7 +52,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     }
 
     [Fact]
-    public async Task One_order_and_asking_without_a_wait_are_no_hint()
+    public async Task Consistent_order_and_requests_without_a_wait_produce_no_hint()
     {
         await OrderThenStockAsync();
         await OrderThenStockAsync();
@@ -64,7 +64,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     }
 
     [Fact]
-    public async Task Any_number_of_names_is_watched_and_the_hints_go_on()
+    public async Task Hints_are_still_reported_after_thousands_of_lock_names()
     {
         for (var number = 0; number < 3000; number++)
             await _locks.Mutex("outer")
@@ -77,16 +77,16 @@ public sealed class DevelopmentHelpTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_it_nothing_is_explained_and_nothing_reported()
+    public async Task Without_DevelopmentHelp_no_locations_or_hints_are_reported()
     {
         using var locks = new InMemoryLockProvider(options: null, timeProvider: null, _warnings);
 
         await locks.Mutex("a").RunAsync(Wait, (_, _) => locks.Mutex("b").RunAsync(Wait, Nothing));
         await locks.Mutex("b").RunAsync(Wait, (_, _) => locks.Mutex("a").RunAsync(Wait, Nothing));
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(
             () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(Nothing)).WithPatience());
 
-        refused.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself.");
+        exception.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself.");
         _warnings.Lines.ShouldBeEmpty();
     }
 

@@ -15,21 +15,21 @@ public sealed class DevelopmentHostTests
     [InlineData("Production", null, false)]
     [InlineData("Staging", true, true)]
     [InlineData("Development", false, false)]
-    public void DevelopmentHelp_IsOnInDevelopmentUnlessTheApplicationSaysOtherwise(string environment, bool? said, bool on)
+    public void DevelopmentHelp_is_on_in_Development_unless_configured_otherwise(string environment, bool? configured, bool expected)
     {
         var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
-        builder.Services.AddInMemoryLocking(options => options.DevelopmentHelp = said)
-            .AddKeyedInMemoryLocking("other", options => options.DevelopmentHelp = said);
+        builder.Services.AddInMemoryLocking(options => options.DevelopmentHelp = configured)
+            .AddKeyedInMemoryLocking("other", options => options.DevelopmentHelp = configured);
         using var host = builder.Build();
 
         var options = host.Services.GetRequiredService<IOptionsMonitor<InMemoryLockOptions>>();
 
-        options.CurrentValue.DevelopmentHelp.ShouldBe(on);
-        options.Get("other").DevelopmentHelp.ShouldBe(on);
+        options.CurrentValue.DevelopmentHelp.ShouldBe(expected);
+        options.Get("other").DevelopmentHelp.ShouldBe(expected);
     }
 
     [Fact]
-    public void DevelopmentHelp_WithoutAHost_IsOff()
+    public void DevelopmentHelp_is_off_without_a_host()
     {
         using var services = new ServiceCollection().AddInMemoryLocking().BuildServiceProvider();
 
@@ -38,7 +38,7 @@ public sealed class DevelopmentHostTests
     }
 
     [Fact]
-    public async Task DevelopmentHelp_OfARegisteredProvider_LogsToTheHostsLoggers()
+    public async Task DevelopmentHelp_of_a_registered_provider_logs_to_the_registered_logger()
     {
         using var warnings = new RecordedLog(LogLevel.Warning);
         await using var services = new ServiceCollection()

@@ -16,7 +16,7 @@ public sealed class FlowRuleTests : IDisposable
     public void Dispose() => _warnings.Dispose();
 
     [Fact]
-    public async Task In_development_a_second_request_waits_and_is_logged_with_both_places()
+    public async Task In_development_a_second_request_waits_and_is_logged_with_both_locations()
     {
         using var locks = Open(new() { DevelopmentHelp = true });
         var first = await locks.Mutex("a").AcquireAsync(Wait);
@@ -30,7 +30,7 @@ public sealed class FlowRuleTests : IDisposable
     }
 
     [Fact]
-    public async Task ShareHeld_under_a_lease_of_AcquireAsync_is_told_why_it_shares_nothing()
+    public async Task ShareHeld_under_a_lease_from_AcquireAsync_logs_why_it_is_not_shared()
     {
         using var locks = Open(new());
         await using var outer = await locks.Mutex("a").AcquireAsync(Wait);
@@ -41,18 +41,18 @@ public sealed class FlowRuleTests : IDisposable
     }
 
     [Fact]
-    public async Task In_development_a_refused_second_request_names_both_places()
+    public async Task In_development_a_rejected_second_request_reports_both_locations()
     {
         using var locks = Open(new() { DevelopmentHelp = true, Deadlocks = { Recursion = LockRuleAction.Refuse } });
         await using var first = await locks.Mutex("a").AcquireAsync(Wait);
 
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(async () => await locks.Mutex("a").AcquireAsync(Wait));
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(async () => await locks.Mutex("a").AcquireAsync(Wait));
 
-        refused.Message.ShouldMatch($"It was acquired at {Site} and requested again at {Site}");
+        exception.Message.ShouldMatch($"It was acquired at {Site} and requested again at {Site}");
     }
 
     [Fact]
-    public async Task A_request_against_the_order_can_be_logged_and_granted()
+    public async Task Out_of_order_request_can_be_logged_and_allowed()
     {
         using var locks = Open(new() { Deadlocks = { Detect = false, OutOfOrder = LockRuleAction.Log } });
 
@@ -63,15 +63,15 @@ public sealed class FlowRuleTests : IDisposable
     }
 
     [Fact]
-    public void Invalid_options_are_refused_by_their_names()
+    public void Invalid_deadlock_options_are_rejected_with_their_names()
     {
-        Mistake(null!).ShouldContain("Deadlocks is null");
-        Mistake(new() { SearchAfter = TimeSpan.Zero }).ShouldContain("Deadlocks.SearchAfter");
-        Mistake(new() { Order = ["a", ""] }).ShouldContain("Deadlocks.Order");
-        Mistake(new() { Order = ["a", "a"] }).ShouldContain("Deadlocks.Order");
-        Mistake(new() { OutOfOrder = (LockRuleAction)7 }).ShouldContain("Deadlocks.OutOfOrder is 7; it must be Allow, Log or Refuse");
+        GetError(null!).ShouldContain("Deadlocks is null");
+        GetError(new() { SearchAfter = TimeSpan.Zero }).ShouldContain("Deadlocks.SearchAfter");
+        GetError(new() { Order = ["a", ""] }).ShouldContain("Deadlocks.Order");
+        GetError(new() { Order = ["a", "a"] }).ShouldContain("Deadlocks.Order");
+        GetError(new() { OutOfOrder = (LockRuleAction)7 }).ShouldContain("Deadlocks.OutOfOrder is 7; it must be Allow, Log or Refuse");
 
-        string Mistake(DeadlockOptions options) => Should.Throw<ArgumentException>(() => Open(new() { Deadlocks = options })).Message;
+        string GetError(DeadlockOptions options) => Should.Throw<ArgumentException>(() => Open(new() { Deadlocks = options })).Message;
     }
 
     private InMemoryLockProvider Open(InMemoryLockOptions options) => new(options, timeProvider: null, _warnings);

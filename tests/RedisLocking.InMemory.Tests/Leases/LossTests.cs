@@ -5,11 +5,11 @@ namespace RedisLocking.InMemory.Tests.Leases;
 public sealed class LossTests : IDisposable
 {
     private readonly InMemoryLockProvider _locks = new();
-    private readonly ManualResetEventSlim _goOn = new();
+    private readonly ManualResetEventSlim _unblock = new();
 
     public void Dispose()
     {
-        _goOn.Set();
+        _unblock.Set();
         _locks.Dispose();
     }
 
@@ -22,7 +22,7 @@ public sealed class LossTests : IDisposable
         for (var index = 0; index < leases; index++)
         {
             var lease = await _locks.Mutex($"{index}").AcquireAsync(TimeSpan.Zero);
-            lease.Lost.Register(index == 0 ? () => throw new InvalidOperationException("of a test") : _goOn.Wait);
+            lease.Lost.Register(index == 0 ? () => throw new InvalidOperationException("of a test") : _unblock.Wait);
             lost.Add(lease.Lost);
         }
 

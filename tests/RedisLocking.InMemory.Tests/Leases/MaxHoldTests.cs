@@ -16,7 +16,7 @@ public sealed class MaxHoldTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task Lost_AtMaxHold_AndNotATickBefore()
+    public async Task Lease_is_lost_exactly_when_MaxHold_elapses()
     {
         var lease = await AcquireAsync();
         var lost = lease.Lost;
@@ -34,7 +34,7 @@ public sealed class MaxHoldTests : IDisposable
     }
 
     [Fact]
-    public async Task Lost_InOneStep_PassesTheLockOnAtThatMoment()
+    public async Task Lock_passes_to_the_next_waiter_at_the_moment_MaxHold_elapses_within_one_clock_step()
     {
         var lease = await AcquireAsync();
         var next = _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
@@ -59,7 +59,7 @@ public sealed class MaxHoldTests : IDisposable
     }
 
     [Fact]
-    public async Task MaxHold_OfTheLock_TakesPrecedence()
+    public async Task MaxHold_of_the_lock_takes_precedence_over_the_provider_option()
     {
         var lease = await _locks.Mutex("order:42", new LeaseOptions { MaxHold = 2 * MaxHold }).AcquireAsync(TimeSpan.Zero);
 
@@ -73,7 +73,7 @@ public sealed class MaxHoldTests : IDisposable
     [Theory]
     [InlineData(60, 1000)]
     [InlineData(4.5, 500)]
-    public async Task RetryAfter_IsNeverLaterThanTheEndOfTheHold(double maxHold, int hint)
+    public async Task RetryAfter_never_exceeds_the_remaining_MaxHold(double maxHold, int hint)
     {
         await using var lease = await _locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(maxHold) }).AcquireAsync(TimeSpan.Zero);
         _time.Advance(TimeSpan.FromSeconds(4));
@@ -84,7 +84,7 @@ public sealed class MaxHoldTests : IDisposable
     }
 
     [Fact]
-    public async Task RetryAfter_OfAShortTtl_IsTheTtl()
+    public async Task RetryAfter_equals_a_short_TTL()
     {
         await using var lease = await _locks.Mutex("order:42", new LeaseOptions { Ttl = LeaseOptions.MinTtl }).AcquireAsync(TimeSpan.Zero);
 
@@ -94,7 +94,7 @@ public sealed class MaxHoldTests : IDisposable
     }
 
     [Fact]
-    public async Task Release_StopsTheAlarm()
+    public async Task Release_stops_the_MaxHold_timer()
     {
         var lease = await AcquireAsync();
         _time.ArmedTimers.ShouldBe(1);

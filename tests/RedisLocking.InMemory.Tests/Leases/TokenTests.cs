@@ -19,7 +19,7 @@ public sealed class TokenTests
     }
 
     [Fact]
-    public async Task FencingToken_OfAClockThatStandsStillOrGoesBack_StillRises()
+    public async Task Fencing_token_increases_when_the_clock_is_frozen_or_goes_back()
     {
         using var locks = new InMemoryLockProvider(timeProvider: _time);
         var first = await TokenAsync(locks, "a");
@@ -30,7 +30,7 @@ public sealed class TokenTests
     }
 
     [Fact]
-    public async Task FencingToken_OfALaterProvider_IsGreater()
+    public async Task Fencing_token_of_a_later_provider_is_greater()
     {
         using var before = new InMemoryLockProvider(timeProvider: _time);
         var token = await TokenAsync(before, "a");

@@ -14,7 +14,7 @@ public sealed class JointWaitTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task The_wait_for_the_last_lock_is_what_the_first_left_of_it()
+    public async Task Wait_for_the_last_lock_uses_the_time_remaining_after_the_first()
     {
         var first = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         await using var second = await _locks.Mutex("b").AcquireAsync(TimeSpan.Zero);

@@ -21,7 +21,7 @@ public sealed class HandOffTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task A_newcomer_never_overtakes_a_waiter()
+    public async Task New_caller_never_overtakes_a_waiter()
     {
         var holder = await _mutex.AcquireAsync(TimeSpan.Zero);
         var waiting = _mutex.AcquireAsync(Wait).AsTask();
@@ -33,7 +33,7 @@ public sealed class HandOffTests : IDisposable
     }
 
     [Fact]
-    public async Task A_wait_ends_exactly_when_it_has_run_out()
+    public async Task Wait_expires_exactly_at_its_timeout()
     {
         await using var holder = await _mutex.AcquireAsync(TimeSpan.Zero);
         var waiting = _mutex.TryAcquireAsync(Wait).AsTask();
@@ -46,7 +46,7 @@ public sealed class HandOffTests : IDisposable
     }
 
     [Fact]
-    public async Task A_wait_may_be_longer_than_any_timer()
+    public async Task Wait_can_be_longer_than_the_maximum_timer_duration()
     {
         await using var holder = await _mutex.AcquireAsync(TimeSpan.Zero);
         var waiting = _mutex.TryAcquireAsync(TimeSpan.FromDays(120)).AsTask();
@@ -90,9 +90,9 @@ public sealed class HandOffTests : IDisposable
     }
 
     [Fact]
-    public async Task A_name_that_nobody_holds_leaves_nothing_behind()
+    public async Task Name_of_a_released_lock_is_garbage_collected()
     {
-        var forgotten = await TakeAndLeaveAsync();
+        var forgotten = await AcquireAndReleaseAsync();
 
         GC.Collect();
         GC.WaitForPendingFinalizers();
@@ -100,7 +100,7 @@ public sealed class HandOffTests : IDisposable
 
         forgotten.ShouldAllBe(name => !name.IsAlive);
 
-        async Task<List<WeakReference>> TakeAndLeaveAsync()
+        async Task<List<WeakReference>> AcquireAndReleaseAsync()
         {
             var names = new List<WeakReference>();
             for (var number = 0; number < 1000; number++)
@@ -119,14 +119,14 @@ public sealed class HandOffTests : IDisposable
     {
         var served = 0;
         var holder = await _mutex.AcquireAsync(TimeSpan.Zero);
-        var waiters = Enumerable.Range(0, 10_000).Select(_ => TakeAndLeaveAsync()).ToArray();
+        var waiters = Enumerable.Range(0, 10_000).Select(_ => AcquireAndReleaseAsync()).ToArray();
 
         await holder.DisposeAsync();
         await Task.WhenAll(waiters).WithPatience();
 
         served.ShouldBe(10_000);
 
-        async Task TakeAndLeaveAsync()
+        async Task AcquireAndReleaseAsync()
         {
             await using var lease = await _mutex.AcquireAsync(Timeout.InfiniteTimeSpan);
             served++;
@@ -134,7 +134,7 @@ public sealed class HandOffTests : IDisposable
     }
 
     [Fact]
-    public async Task A_timeout_in_the_moment_of_the_grant_never_leaks_the_lock()
+    public async Task Timeout_that_races_with_a_handoff_never_leaks_the_lock()
     {
         for (var round = 0; round < 500; round++)
         {

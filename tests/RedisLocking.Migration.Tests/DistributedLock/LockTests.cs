@@ -25,7 +25,7 @@ public sealed class LockTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task One_caller_at_a_time_holds_it()
+    public async Task Adapter_mutex_has_one_holder_at_a_time()
     {
         var report = _provider.CreateLock("report");
         var handle = await report.AcquireAsync();
@@ -40,9 +40,9 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public async Task AcquireAsync_HeldForTheWholeTimeout_Throws()
+    public async Task AcquireAsync_throws_TimeoutException_when_the_lock_stays_held()
     {
-        using var somebodyElse = _locks.Hold("report");
+        using var otherHolder = _locks.Hold("report");
         var acquiring = _provider.CreateLock("report").AcquireAsync(Timeout).AsTask();
         await _time.UntilArmedAsync();
         _time.Advance(Timeout - TimeSpan.FromMilliseconds(1));
@@ -55,9 +55,9 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public async Task TryAcquireAsync_HeldForTheWholeTimeout_ReturnsNull()
+    public async Task TryAcquireAsync_returns_null_when_the_lock_stays_held()
     {
-        using var somebodyElse = _locks.Hold("report");
+        using var otherHolder = _locks.Hold("report");
         var acquiring = _provider.CreateLock("report").TryAcquireAsync(Timeout).AsTask();
         await _time.UntilArmedAsync();
 
@@ -67,34 +67,34 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public async Task AcquireAsync_WithoutATimeout_WaitsUntilTheLockIsFree()
+    public async Task AcquireAsync_without_a_timeout_waits_until_the_lock_is_released()
     {
-        var somebodyElse = _locks.Hold("report");
+        var otherHolder = _locks.Hold("report");
         var acquiring = _provider.CreateLock("report").AcquireAsync().AsTask();
         _time.Advance(TimeSpan.FromDays(30));
         acquiring.IsCompleted.ShouldBeFalse();
 
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
 
         await (await acquiring.WithPatience()).DisposeAsync();
     }
 
     [Fact]
-    public async Task Cancellation_ends_the_wait_and_leaves_nothing_locked()
+    public async Task Canceled_wait_throws_and_leaves_nothing_locked()
     {
         using var cancellation = new CancellationTokenSource();
-        var somebodyElse = _locks.Hold("report");
+        var otherHolder = _locks.Hold("report");
         var acquiring = _provider.CreateLock("report").AcquireAsync(cancellationToken: cancellation.Token).AsTask();
 
         await cancellation.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience());
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
         _locks.Held.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Cancellation_does_not_end_a_hold()
+    public async Task Cancellation_after_the_acquisition_does_not_release_the_lock()
     {
         using var cancellation = new CancellationTokenSource();
         await using var handle = await _provider.CreateLock("report").AcquireAsync(cancellationToken: cancellation.Token);
@@ -106,7 +106,7 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_holder_learns_of_its_loss_and_may_still_dispose_the_handle()
+    public async Task Lost_handle_cancels_HandleLostToken_and_can_still_be_disposed()
     {
         var handle = await _provider.CreateLock("report").AcquireAsync();
         handle.HandleLostToken.CanBeCanceled.ShouldBeTrue();
@@ -118,7 +118,7 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_disposal_does_not_free_the_next_holders_lock()
+    public async Task Disposing_a_handle_twice_does_not_release_the_next_holders_lock()
     {
         var handle = await _provider.CreateLock("report").AcquireAsync();
         await handle.DisposeAsync();
@@ -132,7 +132,7 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public async Task An_outage_is_neither_a_held_lock_nor_a_timeout()
+    public async Task Acquisition_throws_LockUnavailableException_during_an_outage()
     {
         using var outage = _locks.Fail();
 
@@ -141,12 +141,12 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public Task A_flow_that_would_wait_for_itself_gets_a_DeadlockException() =>
+    public Task Recursive_acquisition_throws_DeadlockException() =>
         _locks.Mutex("report").RunAsync(async (_, _) =>
             await Should.ThrowAsync<DeadlockException>(async () => await _provider.CreateLock("report").AcquireAsync()));
 
     [Fact]
-    public async Task A_wait_behind_a_deadlock_of_other_callers_times_out()
+    public async Task Wait_behind_a_deadlock_of_other_callers_throws_TimeoutException()
     {
         var forever = System.Threading.Timeout.InfiniteTimeSpan;
         await using var first = await HoldingFlow.StartAsync(() => _locks.Mutex("a").AcquireAsync(forever));
@@ -154,18 +154,18 @@ public sealed class LockTests : IDisposable
         _ = first.Start(() => _locks.Mutex("b").AcquireAsync(forever));
         _ = second.Start(() => _locks.Mutex("a").AcquireAsync(forever));
         var adapted = _provider.CreateLock("a").AcquireAsync(Timeout).AsTask();
-        var ours = _locks.Mutex("a").AcquireAsync(Timeout).AsTask();
+        var direct = _locks.Mutex("a").AcquireAsync(Timeout).AsTask();
 
         _time.Advance(Timeout);
 
-        await Should.ThrowAsync<LockDeadlockException>(ours.WithPatience());
+        await Should.ThrowAsync<LockDeadlockException>(direct.WithPatience());
         await Should.ThrowAsync<TimeoutException>(adapted);
     }
 
     [Theory]
     [InlineData(-2)]
     [InlineData(int.MaxValue + 1L)]
-    public void A_timeout_out_of_range_is_refused_at_once(long milliseconds)
+    public void Out_of_range_timeout_throws_synchronously(long milliseconds)
     {
         var timeout = TimeSpan.FromMilliseconds(milliseconds);
         var report = _provider.CreateLock("report");
@@ -176,7 +176,7 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public void Null_is_no_name() => Should.Throw<ArgumentNullException>(() => _provider.CreateLock(null!)).ParamName.ShouldBe("name");
+    public void CreateLock_throws_for_a_null_name() => Should.Throw<ArgumentNullException>(() => _provider.CreateLock(null!)).ParamName.ShouldBe("name");
 
     [Theory]
     [InlineData(false)]

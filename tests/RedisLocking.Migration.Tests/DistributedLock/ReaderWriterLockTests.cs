@@ -25,11 +25,11 @@ public sealed class ReaderWriterLockTests : IDisposable
     [Fact]
     public async Task Readers_share_the_lock_and_exclude_the_writer()
     {
-        var one = await _cart.AcquireReadLockAsync();
+        var first = await _cart.AcquireReadLockAsync();
         var other = await _cart.TryAcquireReadLockAsync();
         other.ShouldNotBeNull();
         (await _cart.TryAcquireWriteLockAsync()).ShouldBeNull();
-        await one.DisposeAsync();
+        await first.DisposeAsync();
         await other.DisposeAsync();
 
         await using var writer = await _cart.AcquireWriteLockAsync();
@@ -40,7 +40,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task An_upgradeable_reader_excludes_writers_and_others_of_its_kind_but_no_readers()
+    public async Task Upgradeable_reader_excludes_writers_and_upgradeable_readers_but_not_plain_readers()
     {
         await using var upgradeable = await _cart.AcquireUpgradeableReadLockAsync();
 
@@ -51,7 +51,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task An_upgrade_waits_for_the_readers_to_leave_and_excludes_all()
+    public async Task Upgrade_waits_for_other_readers_and_then_excludes_them()
     {
         await using var upgradeable = await _cart.AcquireUpgradeableReadLockAsync();
         var reader = await _cart.AcquireReadLockAsync();
@@ -69,7 +69,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task An_upgrade_that_times_out_leaves_the_reader_as_it_was()
+    public async Task Upgrade_that_times_out_keeps_the_read_lock()
     {
         await using var upgradeable = await _cart.AcquireUpgradeableReadLockAsync();
         await using var reader = await _cart.AcquireReadLockAsync();
@@ -85,7 +85,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Two_upgrades_that_would_wait_for_each_other_are_a_deadlock()
+    public async Task Second_concurrent_upgrade_throws_DeadlockException()
     {
         await using var upgradeable = await _cart.AcquireUpgradeableReadLockAsync();
         var other = await _locks.ReadLock("cart").AcquireAsync(TimeSpan.Zero);
@@ -100,7 +100,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     [Theory]
     [InlineData("cart")]
     [InlineData("cart/upgradeable")]
-    public async Task A_token_from_before_the_upgrade_signals_a_later_loss(string lost)
+    public async Task HandleLostToken_obtained_before_an_upgrade_signals_a_later_loss(string lost)
     {
         var handle = await _cart.AcquireUpgradeableReadLockAsync();
         var token = handle.HandleLostToken;
@@ -115,7 +115,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task The_timeout_of_an_upgradeable_reader_is_for_both_of_its_locks()
+    public async Task Upgradeable_read_timeout_covers_both_underlying_locks()
     {
         using var writer = _locks.Hold("cart");
         var other = _locks.Hold("cart/upgradeable");
@@ -133,7 +133,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_handle_that_was_disposed_cannot_be_upgraded()
+    public async Task Upgrading_a_disposed_handle_throws()
     {
         var handle = await _cart.AcquireUpgradeableReadLockAsync();
         await handle.DisposeAsync();
@@ -144,7 +144,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_handle_that_is_disposed_during_its_upgrade_leaves_nothing_locked()
+    public async Task Disposing_a_handle_during_its_upgrade_leaves_nothing_locked()
     {
         var handle = await _cart.AcquireUpgradeableReadLockAsync();
         var reader = await _cart.AcquireReadLockAsync();

@@ -11,14 +11,14 @@ public sealed class SemaphoreTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task As_many_callers_hold_it_as_it_has_places()
+    public async Task Semaphore_admits_at_most_maxCount_holders()
     {
         var senders = new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", 2);
-        var one = await senders.AcquireAsync();
-        await using var two = await senders.AcquireAsync();
+        var first = await senders.AcquireAsync();
+        await using var second = await senders.AcquireAsync();
         (await senders.TryAcquireAsync()).ShouldBeNull();
 
-        await one.DisposeAsync();
+        await first.DisposeAsync();
 
         await using var next = await senders.TryAcquireAsync();
         next.ShouldNotBeNull();
@@ -28,12 +28,12 @@ public sealed class SemaphoreTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
-    public void A_number_of_places_out_of_range_is_refused_at_once(int maxCount) =>
+    public void CreateSemaphore_throws_when_maxCount_is_less_than_one(int maxCount) =>
         Should.Throw<ArgumentOutOfRangeException>(() => new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", maxCount))
             .ParamName.ShouldBe("maxCount");
 
     [Fact]
-    public async Task Several_locks_are_taken_together_or_not_at_all()
+    public async Task TryAcquireAllLocksAsync_acquires_all_locks_or_none()
     {
         var provider = new DistributedSynchronizationProvider(_locks);
         using (_locks.Hold("b"))

@@ -29,19 +29,19 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lock_that_is_held_is_not_acquired_and_says_why()
+    public async Task RedLock_status_is_Conflicted_when_another_caller_holds_the_lock()
     {
         var held = await _factory.CreateLockAsync("report", Expiry);
-        State(held).ShouldBe((true, RedLockStatus.Acquired, "Acquired: 1, Conflicted: 0, Error: 0"));
+        GetState(held).ShouldBe((true, RedLockStatus.Acquired, "Acquired: 1, Conflicted: 0, Error: 0"));
         held.Resource.ShouldBe("report");
 
         // The clock is frozen, as it might be in an application's tests.
-        var refused = await _factory.CreateLockAsync("report", Expiry).WithPatience();
+        var failed = await _factory.CreateLockAsync("report", Expiry).WithPatience();
 
-        State(refused).ShouldBe((false, RedLockStatus.Conflicted, "Acquired: 0, Conflicted: 1, Error: 0"));
-        refused.LockId.ShouldNotBe(held.LockId);
+        GetState(failed).ShouldBe((false, RedLockStatus.Conflicted, "Acquired: 0, Conflicted: 1, Error: 0"));
+        failed.LockId.ShouldNotBe(held.LockId);
         (await _locks.Mutex("report").TryAcquireAsync()).ShouldBeNull();
-        await refused.DisposeAsync();
+        await failed.DisposeAsync();
         _locks.Held.ShouldBe(["report"]);
         await held.DisposeAsync();
         _locks.Held.ShouldBeEmpty();
@@ -50,7 +50,7 @@ public sealed class RedLockTests : IDisposable
     [Theory]
     [InlineData(10)]
     [InlineData(int.MaxValue)]
-    public async Task A_waiter_gets_the_lock_when_it_is_released(int seconds)
+    public async Task RedLock_waiter_acquires_the_lock_when_it_is_released(int seconds)
     {
         var held = await _factory.CreateLockAsync("report", Expiry);
         var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromSeconds(seconds), Retry);
@@ -63,9 +63,9 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_waiter_gives_up_after_its_wait()
+    public async Task RedLock_waiter_reports_Conflicted_after_its_wait_time()
     {
-        using var somebodyElse = _locks.Hold("report");
+        using var otherHolder = _locks.Hold("report");
         var waiting = _factory.CreateLockAsync("report", Expiry, Wait, Retry);
         await _time.UntilArmedAsync();
 
@@ -78,13 +78,13 @@ public sealed class RedLockTests : IDisposable
     [InlineData(0, 1)]
     [InlineData(-1, 1)]
     [InlineData(1, 0)]
-    public async Task Without_a_wait_or_a_retry_it_still_gets_a_lock_that_is_held_briefly(int wait, int retry)
+    public async Task Call_without_a_wait_or_retry_time_acquires_a_briefly_held_lock(int wait, int retry)
     {
-        var somebodyElse = _locks.Hold("report");
+        var otherHolder = _locks.Hold("report");
         var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromSeconds(wait), TimeSpan.FromSeconds(retry));
         _time.Advance(TimeSpan.FromMilliseconds(399));
 
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
 
         await using var next = await waiting.WithPatience();
         next.IsAcquired.ShouldBeTrue();
@@ -104,31 +104,31 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_call_without_a_wait_gives_up_after_the_default_wait()
+    public async Task Call_without_a_wait_time_reports_Conflicted_after_the_default_wait()
     {
-        var somebodyElse = _locks.Hold("report");
+        var otherHolder = _locks.Hold("report");
         var waiting = _factory.CreateLockAsync("report", Expiry);
 
         _time.Advance(TimeSpan.FromMilliseconds(400));
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
 
         (await waiting.WithPatience()).Status.ShouldBe(RedLockStatus.Conflicted);
     }
 
     [Fact]
-    public async Task A_call_without_a_wait_may_take_locks_in_any_order()
+    public async Task Call_without_a_wait_time_is_exempt_from_the_lock_order()
     {
         using var locks = new TestLocks(_time, new DeadlockOptions { Order = { "a", "b" } });
         using var factory = new DistributedLockFactory(locks);
-        await using var later = await locks.Mutex("b").AcquireAsync(Wait);
+        await using var second = await locks.Mutex("b").AcquireAsync(Wait);
 
-        await using var earlier = await factory.CreateLockAsync("a", Expiry);
+        await using var first = await factory.CreateLockAsync("a", Expiry);
 
-        earlier.IsAcquired.ShouldBeTrue();
+        first.IsAcquired.ShouldBeTrue();
     }
 
     [Fact]
-    public async Task Extensions_are_counted_while_the_lock_is_held()
+    public async Task ExtendCount_increases_only_while_the_lock_is_held()
     {
         var released = await _factory.CreateLockAsync("released", Expiry);
         var lost = await _factory.CreateLockAsync("lost", Expiry);
@@ -145,17 +145,17 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_store_that_does_not_answer_is_no_conflict()
+    public async Task RedLock_status_is_NoQuorum_when_the_store_is_unavailable()
     {
         using var outage = _locks.Fail();
 
-        var refused = await _factory.CreateLockAsync("report", Expiry);
+        var failed = await _factory.CreateLockAsync("report", Expiry);
 
-        State(refused).ShouldBe((false, RedLockStatus.NoQuorum, "Acquired: 0, Conflicted: 0, Error: 1"));
+        GetState(failed).ShouldBe((false, RedLockStatus.NoQuorum, "Acquired: 0, Conflicted: 0, Error: 1"));
     }
 
     [Fact]
-    public async Task A_waiter_tries_again_until_the_store_answers()
+    public async Task RedLock_waiter_retries_until_the_store_is_available()
     {
         var outage = _locks.Fail();
         var waiting = _factory.CreateLockAsync("report", Expiry, Wait, Retry);
@@ -171,9 +171,9 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Cancellation_ends_the_wait()
+    public async Task Canceled_RedLock_wait_throws_and_leaves_nothing_locked()
     {
-        using var somebodyElse = _locks.Hold("report");
+        using var otherHolder = _locks.Hold("report");
         using var cancellation = new CancellationTokenSource();
         var waiting = _factory.CreateLockAsync("report", Expiry, Wait, Retry, cancellation.Token);
 
@@ -184,21 +184,21 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lost_lock_is_not_acquired_any_more()
+    public async Task RedLock_status_is_Expired_after_the_lease_is_lost()
     {
         await using var redLock = await _factory.CreateLockAsync("report", Expiry);
 
         _locks.Lose("report");
 
-        State(redLock).ShouldBe((false, RedLockStatus.Expired, "Acquired: 0, Conflicted: 0, Error: 1"));
+        GetState(redLock).ShouldBe((false, RedLockStatus.Expired, "Acquired: 0, Conflicted: 0, Error: 1"));
     }
 
     [Fact]
-    public async Task A_second_disposal_does_not_free_the_next_holders_lock()
+    public async Task Disposing_a_RedLock_twice_does_not_release_the_next_holders_lock()
     {
         var redLock = await _factory.CreateLockAsync("report", Expiry);
         await redLock.DisposeAsync();
-        State(redLock).ShouldBe((false, RedLockStatus.Unlocked, "Acquired: 0, Conflicted: 0, Error: 0"));
+        GetState(redLock).ShouldBe((false, RedLockStatus.Unlocked, "Acquired: 0, Conflicted: 0, Error: 0"));
         await using var next = await _factory.CreateLockAsync("report", Expiry);
 
         await redLock.DisposeAsync();
@@ -211,7 +211,7 @@ public sealed class RedLockTests : IDisposable
     [InlineData(-1)]
     [InlineData(10)]
     [InlineData(90_000_000_000)]
-    public async Task An_expiry_that_no_lease_can_have_is_replaced_by_the_nearest(long milliseconds)
+    public async Task Out_of_range_expiry_is_accepted(long milliseconds)
     {
         await using var redLock = await _factory.CreateLockAsync("report", TimeSpan.FromMilliseconds(milliseconds));
 
@@ -219,7 +219,7 @@ public sealed class RedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Mistakes_are_exceptions()
+    public async Task Factory_throws_for_invalid_arguments_mixed_lock_types_and_use_after_disposal()
     {
         await Should.ThrowAsync<ArgumentNullException>(() => _factory.CreateLockAsync(null!, Expiry));
         Should.Throw<ArgumentOutOfRangeException>(() => new DistributedLockFactory(_locks) { DefaultWait = Timeout.InfiniteTimeSpan })
@@ -232,6 +232,6 @@ public sealed class RedLockTests : IDisposable
         await Should.ThrowAsync<ObjectDisposedException>(() => _factory.CreateLockAsync("other", Expiry));
     }
 
-    private static (bool IsAcquired, RedLockStatus Status, string Summary) State(IRedLock redLock) =>
+    private static (bool IsAcquired, RedLockStatus Status, string Summary) GetState(IRedLock redLock) =>
         (redLock.IsAcquired, redLock.Status, redLock.InstanceSummary.ToString());
 }

@@ -11,7 +11,7 @@ public sealed class BlockedPoolTests
     private const int ExpiryMilliseconds = 12_000;
 
     [Fact]
-    public async Task Leases_outlast_the_old_expiry_and_are_lost_before_it_when_the_pool_is_blocked()
+    public async Task TogetherWith_leases_are_lost_before_the_old_locks_expire_when_the_pool_is_blocked()
     {
         await using var server = await RedisServer.StartAsync();
         await using var worker = await WorkerProcess.StartAsync(server, "migrate", "starved", ExpiryMilliseconds.ToString(CultureInfo.InvariantCulture));
@@ -20,7 +20,7 @@ public sealed class BlockedPoolTests
         await worker.SendAsync("block");
 
         (await worker.NextLineAsync()).ShouldBe("blocked");
-        var expired = await Task.WhenAll(ExpiredAsync(server, "mutex"), ExpiredAsync(server, "redlock:redlock")).WithPatience();
+        var expired = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithPatience();
         Dictionary<string, long> lost = [];
         while (lost.Count < 5 && (await worker.NextLineAsync()).Split(' ') is ["lost", var name, var at])
             lost[name] = long.Parse(at, CultureInfo.InvariantCulture);
@@ -29,7 +29,7 @@ public sealed class BlockedPoolTests
         lost["redlock"].ShouldBeLessThan(expired[1]);
     }
 
-    private static async Task<long> ExpiredAsync(RedisServer server, string key)
+    private static async Task<long> WaitForExpiryAsync(RedisServer server, string key)
     {
         while ((await server.CliAsync("PTTL", key)).Number is > 0 and var left)
             await Task.Delay(TimeSpan.FromMilliseconds(left));

@@ -23,53 +23,53 @@ public sealed class ExclusionTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public async Task Servers_on_DistributedLock(Deployment holder, Deployment other, bool exclude)
+    public async Task DistributedLock_instances_exclude_the_same_or_an_adjacent_deployment(Deployment holder, Deployment other, bool exclude)
     {
         var name = $"medallion:{holder}:{other}";
-        await using var one = await MigratingServer.StartAsync(redis.Server.ConnectionString, holder);
-        await using var two = await MigratingServer.StartAsync(redis.Server.ConnectionString, other);
-        var held = await one.Locks.AcquireLockAsync(name);
+        await using var holderInstance = await MigratingInstance.StartAsync(redis.Server.ConnectionString, holder);
+        await using var otherInstance = await MigratingInstance.StartAsync(redis.Server.ConnectionString, other);
+        var held = await holderInstance.Locks.AcquireLockAsync(name);
 
-        await using (var refused = await two.Locks.TryAcquireLockAsync(name))
-            (refused is null).ShouldBe(exclude);
+        await using (var contender = await otherInstance.Locks.TryAcquireLockAsync(name))
+            (contender is null).ShouldBe(exclude);
 
         await held.DisposeAsync();
-        await using var granted = await two.Locks.TryAcquireLockAsync(name);
-        granted.ShouldNotBeNull();
+        await using var next = await otherInstance.Locks.TryAcquireLockAsync(name);
+        next.ShouldNotBeNull();
     }
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public async Task Servers_on_RedLock_net(Deployment holder, Deployment other, bool exclude)
+    public async Task RedLock_instances_exclude_the_same_or_an_adjacent_deployment(Deployment holder, Deployment other, bool exclude)
     {
         var name = $"redlock:{holder}:{other}";
-        await using var one = await MigratingServer.StartAsync(redis.Server.ConnectionString, holder);
-        await using var two = await MigratingServer.StartAsync(redis.Server.ConnectionString, other);
-        var held = await one.RedLocks.CreateLockAsync(name, Expiry);
+        await using var holderInstance = await MigratingInstance.StartAsync(redis.Server.ConnectionString, holder);
+        await using var otherInstance = await MigratingInstance.StartAsync(redis.Server.ConnectionString, other);
+        var held = await holderInstance.RedLocks.CreateLockAsync(name, Expiry);
         held.IsAcquired.ShouldBeTrue();
 
-        await using (var refused = await two.RedLocks.CreateLockAsync(name, Expiry))
-            refused.IsAcquired.ShouldBe(!exclude);
+        await using (var contender = await otherInstance.RedLocks.CreateLockAsync(name, Expiry))
+            contender.IsAcquired.ShouldBe(!exclude);
 
         await held.DisposeAsync();
-        await using var granted = await two.RedLocks.CreateLockAsync(name, Expiry);
-        granted.IsAcquired.ShouldBeTrue();
+        await using var next = await otherInstance.RedLocks.CreateLockAsync(name, Expiry);
+        next.IsAcquired.ShouldBeTrue();
     }
 
     [Fact]
     [Tier.System]
-    public async Task An_error_of_the_old_library_is_an_outage_and_frees_our_lock()
+    public async Task Old_library_failure_throws_LockUnavailableException_and_releases_the_RedisLocking_lock()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var ours = new RedisLockProvider(
+        await using var inner = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
         using var connection = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",syncTimeout=500,asyncTimeout=500");
-        var both = ours.TogetherWith(new Medallion.Threading.Redis.RedisDistributedSynchronizationProvider(connection.GetDatabase()));
+        var both = inner.TogetherWith(new Medallion.Threading.Redis.RedisDistributedSynchronizationProvider(connection.GetDatabase()));
         await server.KillAsync();
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await both.Mutex("outage").TryAcquireAsync());
 
         failure.Message.ShouldStartWith("The old library failed to acquire lock 'outage': ");
-        (await ours.Administration.FindAsync("outage")).ShouldBeNull();
+        (await inner.Administration.FindAsync("outage")).ShouldBeNull();
     }
 }

@@ -10,16 +10,16 @@ public sealed class SharedFlowTests : IDisposable
     private static readonly TimeSpan Forever = Timeout.InfiniteTimeSpan;
 
     private readonly InMemoryLockProvider _memory = new(new() { Deadlocks = { Recursion = LockRuleAction.Refuse, Order = { "a", "b" } } });
-    private readonly TestLocks _ours = new(timeProvider: null, new DeadlockOptions { QuickVictim = true });
+    private readonly TestLocks _inner = new(timeProvider: null, new DeadlockOptions { QuickVictim = true });
     private readonly TestLocks _old = new();
     private readonly ILockProvider _both;
 
-    public SharedFlowTests() => _both = _ours.TogetherWith(new DistributedSynchronizationProvider(_old));
+    public SharedFlowTests() => _both = _inner.TogetherWith(new DistributedSynchronizationProvider(_old));
 
     public void Dispose()
     {
         _memory.Dispose();
-        _ours.Dispose();
+        _inner.Dispose();
         _old.Dispose();
     }
 
@@ -37,7 +37,7 @@ public sealed class SharedFlowTests : IDisposable
 
     // Each request passes through three providers. If each of them added an entry, the flow's list would overflow and omit the 63rd lease.
     [Fact]
-    public async Task A_wrapped_lease_counts_once_towards_the_leases_that_a_flow_remembers()
+    public async Task Wrapped_lease_occupies_one_entry_in_the_lease_list_of_a_flow()
     {
         for (var number = 1; number <= 62; number++)
             await _both.Mutex($"wrapped:{number}").AcquireAsync(Forever);
@@ -49,7 +49,7 @@ public sealed class SharedFlowTests : IDisposable
     }
 
     [Fact]
-    public async Task A_deadlock_is_found_although_a_flow_also_holds_a_lease_of_another_provider()
+    public async Task Deadlock_is_detected_when_a_flow_also_holds_a_lease_of_another_provider()
     {
         var first = await HoldingFlow.StartAsync(() => _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
         await using var second = await _both.Mutex("b").AcquireAsync(TimeSpan.Zero);
@@ -60,11 +60,11 @@ public sealed class SharedFlowTests : IDisposable
 
         await Should.ThrowAsync<LockDeadlockException>(victim.WithPatience());
         await second.DisposeAsync();
-        await using var granted = await older.WithPatience();
+        await using var lease = await older.WithPatience();
     }
 
     [Fact]
-    public void AllOf_refuses_the_joint_lock_of_another_provider() =>
+    public void AllOf_rejects_a_joint_lock_of_another_provider() =>
         Should.Throw<ArgumentException>(() => _memory.AllOf(_memory.Mutex("a"), _both.AllOf("b", "c")))
             .Message.ShouldStartWith("Lock 'b' belongs to another provider");
 }

@@ -13,92 +13,92 @@ public sealed class TogetherTests : IDisposable
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
 
     private readonly ManualTime _time = new();
-    private readonly TestLocks _ours;
+    private readonly TestLocks _inner;
     private readonly TestLocks _old;
     private readonly ILockProvider _both;
 
     public TogetherTests()
     {
-        _ours = new TestLocks(_time);
+        _inner = new TestLocks(_time);
         _old = new TestLocks(_time);
-        _both = _ours.TogetherWith(new DistributedSynchronizationProvider(_old), _time);
+        _both = _inner.TogetherWith(new DistributedSynchronizationProvider(_old), _time);
     }
 
     public void Dispose()
     {
-        _ours.Dispose();
+        _inner.Dispose();
         _old.Dispose();
     }
 
     [Fact]
-    public async Task A_holder_excludes_callers_of_each_library()
+    public async Task TogetherWith_holder_excludes_callers_of_both_libraries()
     {
         await using (var lease = await _both.Mutex("a").AcquireAsync(TimeSpan.Zero))
         {
-            (await _ours.Mutex("a").TryAcquireAsync()).ShouldBeNull();
+            (await _inner.Mutex("a").TryAcquireAsync()).ShouldBeNull();
             (await _old.Mutex("a").TryAcquireAsync()).ShouldBeNull();
             (await _both.Mutex("a").TryAcquireAsync()).ShouldBeNull();
-            (lease.Name.Value, lease.FencingToken).ShouldBe(("a", _ours.History[0].Token!.Value));
+            (lease.Name.Value, lease.FencingToken).ShouldBe(("a", _inner.History[0].Token!.Value));
             (await lease.ReleaseAsync()).ShouldBeTrue();
         }
 
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_holder_in_either_library_excludes_it(bool isOld)
+    public async Task Holder_in_either_library_excludes_a_TogetherWith_caller(bool isOld)
     {
-        using var somebodyElse = (isOld ? _old : _ours).Hold("a");
+        using var otherHolder = (isOld ? _old : _inner).Hold("a");
 
         (await _both.Mutex("a").TryAcquireAsync()).ShouldBeNull();
         await Should.ThrowAsync<LockConflictException>(async () => await _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
 
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Fact]
-    public async Task The_wait_is_for_both_locks()
+    public async Task Wait_time_covers_the_locks_of_both_libraries()
     {
         using var old = _old.Hold("a");
-        var ours = _ours.Hold("a");
+        var innerHolder = _inner.Hold("a");
         var acquiring = _both.Mutex("a").TryAcquireAsync(Wait).AsTask();
         await _time.UntilArmedAsync();
         _time.Advance(Wait / 2);
-        ours.Dispose();
-        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "the RedisLocking lock was acquired");
+        innerHolder.Dispose();
+        await Eventually.BecomesTrueAsync(() => _inner.Held.Count == 1, "the RedisLocking lock was acquired");
         await _time.UntilArmedAsync();
 
         _time.Advance(Wait / 2);
 
         (await acquiring.WithPatience()).ShouldBeNull();
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Fact]
-    public async Task Cancellation_while_it_waits_for_the_old_lock_frees_ours()
+    public async Task Canceling_the_wait_for_the_old_lock_releases_the_RedisLocking_lock()
     {
         using var cancellation = new CancellationTokenSource();
         using var old = _old.Hold("a");
         var acquiring = _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan, cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "the RedisLocking lock was acquired");
+        await Eventually.BecomesTrueAsync(() => _inner.Held.Count == 1, "the RedisLocking lock was acquired");
 
         await cancellation.CancelAsync();
 
         (await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience())).CancellationToken.ShouldBe(cancellation.Token);
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Fact]
-    public async Task A_MaxHold_that_ends_while_it_waits_for_the_old_lock_does_not_end_the_wait()
+    public async Task Wait_for_the_old_lock_continues_after_MaxHold_elapses()
     {
         var old = _old.Hold("a");
         var acquiring = _both.Mutex("a", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
-        await Eventually.BecomesTrueAsync(() => _ours.Held.Count == 1, "the RedisLocking lock was acquired");
+        await Eventually.BecomesTrueAsync(() => _inner.Held.Count == 1, "the RedisLocking lock was acquired");
         _time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.BecomesTrueAsync(
-            () => _ours.History.Count(happened => happened.Kind == LockEventKind.Acquired) == 2, "the RedisLocking lock was acquired again");
+            () => _inner.History.Count(lockEvent => lockEvent.Kind == LockEventKind.Acquired) == 2, "the RedisLocking lock was acquired again");
 
         old.Dispose();
 
@@ -107,11 +107,11 @@ public sealed class TogetherTests : IDisposable
     }
 
     [Fact]
-    public async Task A_loss_of_our_lock_ends_the_lease_and_frees_the_old_lock_of_a_hanging_holder()
+    public async Task Losing_the_RedisLocking_lock_cancels_Lost_and_releases_the_old_lock()
     {
         var lease = await _both.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
-        _ours.Lose("a");
+        _inner.Lose("a");
 
         await lease.Lost.CancelledAsync();
         await Eventually.BecomesTrueAsync(() => _old.Held.Count == 0, "the old lock was free");
@@ -120,7 +120,7 @@ public sealed class TogetherTests : IDisposable
     }
 
     [Fact]
-    public async Task A_loss_of_the_old_lock_ends_the_lease()
+    public async Task Losing_the_old_lock_cancels_Lost()
     {
         var lease = await _both.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
@@ -130,28 +130,28 @@ public sealed class TogetherTests : IDisposable
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("the old library lost it");
         (await lease.ReleaseAsync()).ShouldBeFalse();
         (await lease.ReleaseAsync()).ShouldBeFalse();
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_outage_of_either_library_is_no_conflict_and_leaves_nothing_locked(bool isOld)
+    public async Task Outage_of_either_library_throws_LockUnavailableException_and_leaves_nothing_locked(bool isOld)
     {
-        using var outage = (isOld ? _old : _ours).Fail();
+        using var outage = (isOld ? _old : _inner).Fail();
 
         await Should.ThrowAsync<LockUnavailableException>(async () => await _both.Mutex("a").TryAcquireAsync());
 
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Fact]
-    public async Task A_flow_that_holds_both_locks_does_not_wait_for_itself() =>
+    public async Task Recursive_TogetherWith_acquisition_throws_LockHeldByFlowException() =>
         await _both.Mutex("a").RunAsync(async (_, _) =>
             await Should.ThrowAsync<LockHeldByFlowException>(async () => await _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan)));
 
     [Fact]
-    public async Task Readers_writers_and_semaphores_are_taken_in_both_libraries_too()
+    public async Task Read_locks_write_locks_and_semaphores_are_acquired_in_both_libraries()
     {
         await using var reader = await _both.ReadLock("a").AcquireAsync(TimeSpan.Zero);
         await using var other = await _both.ReadLock("a").AcquireAsync(TimeSpan.Zero);
@@ -159,7 +159,7 @@ public sealed class TogetherTests : IDisposable
         (await _both.WriteLock("a").TryAcquireAsync()).ShouldBeNull();
         await using var writer = await _both.WriteLock("b").AcquireAsync(TimeSpan.Zero);
         (await _old.ReadLock("b").TryAcquireAsync()).ShouldBeNull();
-        await using var place = await _both.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero);
+        await using var permit = await _both.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero);
         (await _old.Semaphore("c", 1).TryAcquireAsync()).ShouldBeNull();
     }
 
@@ -174,11 +174,11 @@ public sealed class TogetherTests : IDisposable
             writer.ThrowIfLost();
         });
 
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Fact]
-    public async Task What_the_old_library_does_not_have_is_refused()
+    public async Task Features_that_the_old_library_lacks_throw_NotSupportedException()
     {
         Should.Throw<NotSupportedException>(() => _both.Election("a"));
         Should.Throw<NotSupportedException>(() => _both.Mutex("a", new() { MinHold = Wait })).Message.ShouldContain("MinHold");
@@ -193,19 +193,19 @@ public sealed class TogetherTests : IDisposable
         var readers = new DistributedSynchronizationProvider(_both).CreateUpgradeableReaderWriterLock("b");
         var exception = await Should.ThrowAsync<NotSupportedException>(async () => await readers.AcquireUpgradeableReadLockAsync());
         exception.Message.ShouldContain("does not support upgrades");
-        NothingIsHeld();
+        AssertNothingIsHeld();
     }
 
     [Fact]
-    public void An_old_provider_on_the_same_locks_is_refused()
+    public void TogetherWith_rejects_an_adapter_for_the_same_provider()
     {
-        Should.Throw<ArgumentException>(() => _ours.TogetherWith(new DistributedSynchronizationProvider(_ours))).ParamName.ShouldBe("old");
-        Should.Throw<ArgumentException>(() => _ours.TogetherWith(new DistributedLockFactory(_ours))).ParamName.ShouldBe("old");
+        Should.Throw<ArgumentException>(() => _inner.TogetherWith(new DistributedSynchronizationProvider(_inner))).ParamName.ShouldBe("old");
+        Should.Throw<ArgumentException>(() => _inner.TogetherWith(new DistributedLockFactory(_inner))).ParamName.ShouldBe("old");
     }
 
-    private void NothingIsHeld()
+    private void AssertNothingIsHeld()
     {
-        _ours.Held.ShouldBeEmpty();
+        _inner.Held.ShouldBeEmpty();
         _old.Held.ShouldBeEmpty();
     }
 }

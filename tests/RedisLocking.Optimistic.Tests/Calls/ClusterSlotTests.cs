@@ -12,7 +12,7 @@ public sealed class ClusterSlotTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await SharedCluster.StartedAsync();
+        _cluster = await SharedCluster.GetAsync();
         _store = new RedisVersionedStore(new RedisStoreOptions
         {
             ConnectionString = _cluster.ConnectionString,
@@ -24,12 +24,12 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task Two_slots_in_one_transaction_are_refused_with_the_two_keys()
+    public async Task Transaction_across_two_slots_throws_an_error_that_includes_both_keys()
     {
-        var refused = await Should.ThrowAsync<ArgumentException>(
+        var exception = await Should.ThrowAsync<ArgumentException>(
             async () => await _store.ChangeAllAsync([EntryChange.Put("account:1", 1), EntryChange.Put("account:2", 1)]));
 
-        refused.Message.ShouldContain("'account:1' and 'account:2' are in different hash slots");
+        exception.Message.ShouldContain("'account:1' and 'account:2' are in different hash slots");
         (await _store.GetAsync<int>("account:1")).ShouldBeNull();
         await Should.ThrowAsync<ArgumentException>(_store.RunAsync(async tx =>
         {
@@ -39,7 +39,7 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Body_that_has_read_many_keys_cannot_read_from_another_slot()
+    public async Task Transaction_body_that_has_read_many_keys_cannot_read_from_another_slot()
     {
         var exception = await Should.ThrowAsync<ArgumentException>(_store.RunAsync(async tx =>
         {
@@ -51,7 +51,7 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_tag_brings_entries_their_group_and_a_lock_into_one_slot()
+    public async Task Hash_tag_puts_entries_and_their_group_and_lock_in_one_slot()
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions
         {
@@ -60,16 +60,16 @@ public sealed class ClusterSlotTests : IAsyncLifetime
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var stranger = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var otherLease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         (await _store.Txn().If(lease.IsHeld()).Then(Op.Put("{order:42}:head", 1), Op.Put("{order:42}:line:1", 2)).CommitAsync()).Succeeded.ShouldBeTrue();
         (await _store.Group("order:42").GetVersionAsync()).ShouldBePositive();
-        (await Should.ThrowAsync<ArgumentException>(async () => await _store.Txn().If(stranger.IsHeld()).Then(Op.Put("{order:42}:head", 1)).CommitAsync()))
+        (await Should.ThrowAsync<ArgumentException>(async () => await _store.Txn().If(otherLease.IsHeld()).Then(Op.Put("{order:42}:head", 1)).CommitAsync()))
             .Message.ShouldContain("'order:43' and '{order:42}:head'");
     }
 
     [Fact]
-    public async Task A_store_with_a_partition_says_which_sequences_and_locks_its_transactions_can_use()
+    public async Task Cross_slot_error_of_a_partitioned_store_identifies_the_usable_sequence_and_lock()
     {
         await using var store = new RedisVersionedStore(new RedisStoreOptions
         {
@@ -79,15 +79,15 @@ public sealed class ClusterSlotTests : IAsyncLifetime
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
 
-        var refused = await Should.ThrowAsync<ArgumentException>(async () => await store.Txn().Then(Op.Put("order:1", 1), Op.Next("order")).CommitAsync());
+        var exception = await Should.ThrowAsync<ArgumentException>(async () => await store.Txn().Then(Op.Put("order:1", 1), Op.Next("order")).CommitAsync());
 
-        refused.Message.ShouldContain("'order:1' and 'order' are in different hash slots");
-        refused.Message.ShouldContain("only the sequence and the lock with the name 'shop'");
+        exception.Message.ShouldContain("'order:1' and 'order' are in different hash slots");
+        exception.Message.ShouldContain("only the sequence and the lock with the name 'shop'");
         (await store.Txn().Then(Op.Put("order:1", 1), Op.Next("shop")).CommitAsync()).Succeeded.ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_sequence_gives_numbers_as_soon_as_the_move_of_its_slot_is_over()
+    public async Task Sequence_issues_numbers_as_soon_as_its_slot_migration_completes()
     {
         var sequence = _store.Sequence("moving");
         await sequence.NextAsync();
@@ -99,19 +99,19 @@ public sealed class ClusterSlotTests : IAsyncLifetime
 
         // The sequence is still on the source node, but its range key doesn't exist, so the node returns TRYAGAIN.
         var migration = await _cluster.BeginMigrationAsync(slot, to);
-        var looking = sequence.PeekAsync().AsTask();
-        var taking = sequence.NextAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => looking.IsCompleted || await _cluster.CountTryAgainAsync() > before, "the node has replied");
-        looking.IsCompleted.ShouldBeFalse();
+        var peekTask = sequence.PeekAsync().AsTask();
+        var nextTask = sequence.NextAsync().AsTask();
+        await Eventually.BecomesTrueAsync(async () => peekTask.IsCompleted || await _cluster.CountTryAgainAsync() > before, "the node has replied");
+        peekTask.IsCompleted.ShouldBeFalse();
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await looking.WithPatience()).ShouldBeInRange(2, 3);
-        (await taking.WithPatience()).First.ShouldBe(2);
+        (await peekTask.WithPatience()).ShouldBeInRange(2, 3);
+        (await nextTask.WithPatience()).First.ShouldBe(2);
     }
 
     [Fact]
-    public async Task A_group_and_a_prefix_with_a_whole_tag_are_listed_and_a_range_in_several_slots_is_refused()
+    public async Task Listing_supports_a_group_or_a_prefix_with_a_full_hash_tag_and_rejects_a_range_across_slots()
     {
         foreach (var key in (string[])["{cart:1}:a", "{cart:1}:b", "{cart:2}:a", "cart:1"])
             await _store.PutAsync(key, 1);
@@ -123,7 +123,7 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Entries_of_every_slot_have_a_revision_beside_them()
+    public async Task Revisions_and_sequences_work_in_every_slot()
     {
         for (var key = 0; key < 50; key++)
         {

@@ -13,26 +13,26 @@ public sealed class FailingClientTests
     [InlineData(typeof(TaskCanceledException))]
     [InlineData(typeof(InvalidOperationException))]
     [InlineData(typeof(ArgumentException))]
-    public async Task Whatever_the_client_throws_a_put_ends_at_its_deadline_and_may_have_happened(Type thrown)
+    public async Task Put_fails_with_an_unknown_outcome_for_any_client_exception(Type thrown)
     {
         await using var server = await RedisServer.StartAsync();
         await using var real = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
-        var database = Replacing.Create(
+        var database = ResultOverrideProxy.Create(
             real.GetDatabase(),
             typeof(Task<RedisResult>),
             Task.FromException<RedisResult>((Exception)Activator.CreateInstance(thrown)!));
-        var client = Replacing.Create<IConnectionMultiplexer>(real, typeof(IDatabase), real.GetDatabase());
+        var client = ResultOverrideProxy.Create<IConnectionMultiplexer>(real, typeof(IDatabase), real.GetDatabase());
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 
         // The first call queries the server topology, and doesn't send the put if that query fails.
         await store.PutAsync("first", 1).WithPatience();
-        ((Replacing)client).Return(database);
+        ((ResultOverrideProxy)client).Return(database);
 
         (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithPatience()).MayHaveHappened.ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_call_after_the_connection_was_closed_has_not_happened()
+    public async Task Call_on_a_closed_connection_reports_that_nothing_was_changed()
     {
         await using var server = await RedisServer.StartAsync();
         var store = new RedisVersionedStore(
@@ -44,15 +44,15 @@ public sealed class FailingClientTests
     }
 
     /// <summary>Forwards calls to a real object, except for methods with a specific return type.</summary>
-    public class Replacing : DispatchProxy
+    public class ResultOverrideProxy : DispatchProxy
     {
         private (object Real, Type Returns, object Result) _rule;
 
         internal static T Create<T>(T real, Type returns, object result)
             where T : class
         {
-            var proxy = Create<T, Replacing>();
-            ((Replacing)(object)proxy)._rule = (real, returns, result);
+            var proxy = Create<T, ResultOverrideProxy>();
+            ((ResultOverrideProxy)(object)proxy)._rule = (real, returns, result);
             return proxy;
         }
 

@@ -15,7 +15,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task An_entry_is_a_hash_that_people_can_read()
+    public async Task Entry_is_stored_as_a_readable_hash()
     {
         var plain = await _store.PutAsync("settings", 5);
         await _store.PutAsync("{order:42}:line:1", 6);
@@ -28,7 +28,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
 
     // The first release writes only the v1 field.
     [Fact]
-    public async Task A_change_of_the_first_release_is_not_put_down_to_the_member_that_changed_before()
+    public async Task Change_by_the_first_release_is_not_attributed_to_the_previously_changed_member()
     {
         var order = _store.Group("order:42");
         await order.ChangeAsync(0, [EntryChange.Put(order.Key("head"), 1)]);
@@ -41,7 +41,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_sequence_of_the_first_release_goes_on_and_gets_a_range()
+    public async Task Sequence_from_the_first_release_continues_and_accepts_a_range()
     {
         await _server.CliAsync("SET", "store:sequence:{slot}", "7");
         (await _store.Sequence("slot").NextAsync()).First.ShouldBe(7);
@@ -53,7 +53,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task Deleting_leaves_nothing_but_the_revision_and_records_that_end()
+    public async Task Delete_leaves_only_the_revision_and_expiring_call_records()
     {
         await _store.PutAsync("{order:42}:head", 5);
         await _store.DeleteAsync("{order:42}:head");
@@ -68,7 +68,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task Calls_that_follow_one_another_leave_one_record()
+    public async Task Sequential_calls_leave_one_call_record()
     {
         for (var round = 0; round < 50; round++)
             await _store.PutAsync("a", round);
@@ -82,7 +82,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     [InlineData("HSET", "store:{a}", "v1", "x")]
     [InlineData("LPUSH", "store:{a}", "x")]
     [InlineData("SET", "store:revision", "x")]
-    public async Task A_key_that_something_else_uses_is_named_and_left_as_it_is(params string[] command)
+    public async Task Key_with_unrelated_data_is_reported_and_left_unchanged(params string[] command)
     {
         await _server.CliAsync(command);
         var before = (await _server.CliAsync("DUMP", command[1])).Text;
@@ -95,16 +95,16 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         ];
         foreach (var call in calls)
         {
-            var refused = await Should.ThrowAsync<StoreUnavailableException>(call);
-            refused.Message.ShouldContain(command[1]);
-            refused.MayHaveHappened.ShouldBeFalse();
+            var exception = await Should.ThrowAsync<StoreUnavailableException>(call);
+            exception.Message.ShouldContain(command[1]);
+            exception.MayHaveHappened.ShouldBeFalse();
         }
 
         (await _server.CliAsync("DUMP", command[1])).Text.ShouldBe(before);
     }
 
     [Fact]
-    public async Task What_fails_in_the_middle_has_changed_nothing()
+    public async Task Transaction_that_fails_partway_changes_nothing()
     {
         await _server.CliAsync("SET", "store:{b}", "x");
 
@@ -113,7 +113,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_sequence_in_a_key_that_something_else_uses_is_refused()
+    public async Task Sequence_throws_if_its_key_contains_unrelated_data()
     {
         await _server.CliAsync("SET", "store:sequence:{invoice}", "x");
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.Sequence("invoice").NextAsync()))
@@ -121,7 +121,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_version_from_before_a_flush_matches_nothing_afterwards()
+    public async Task Version_from_before_a_flush_does_not_match_afterward()
     {
         var before = await _store.PutAsync("a", 1);
         await _server.CliAsync("FLUSHALL");
@@ -139,7 +139,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     [InlineData(256)]
     [InlineData(65_535)]
     [InlineData(65_536)]
-    public async Task A_value_of_any_length_is_kept_as_it_is(int bytes)
+    public async Task Value_of_any_length_is_stored_unchanged(int bytes)
     {
         var text = new string('a', bytes - 2);
         await _store.PutAsync("a", text);
@@ -149,7 +149,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task Scripts_that_Redis_has_forgotten_are_sent_again()
+    public async Task Scripts_are_resent_after_the_script_cache_is_flushed()
     {
         await _store.PutAsync("a", 1);
         await _server.CliAsync("SCRIPT", "FLUSH");
@@ -157,7 +157,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_source_generated_context_is_all_that_a_trimmed_application_needs()
+    public async Task Store_works_with_only_a_source_generated_serializer_context()
     {
         var options = Options(_server);
         options.SerializerOptions.TypeInfoResolverChain.Clear();

@@ -9,14 +9,14 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
     private readonly ManualTime _time = new();
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
-    private RedisVersionedStore _elsewhere = null!;
+    private RedisVersionedStore _otherStore = null!;
 
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _store = DisposeAfterTest(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint }, _time));
-        _elsewhere = DisposeAfterTest(
+        _otherStore = DisposeAfterTest(
             new RedisVersionedStore(new RedisStoreOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }));
         await _store.PutAsync("a", 1).WithPatience();
     }
@@ -29,11 +29,11 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task The_answer_to_the_first_copy_counts_after_the_call_was_sent_again()
+    public async Task Reply_to_the_first_attempt_is_used_after_the_call_was_resent()
     {
         _network.HoldReplies();
         var putting = _store.PutAsync("b", 2).AsTask();
-        await StoredAsync("b");
+        await WaitUntilStoredAsync("b");
         _network.HoldRequests();
         var sent = _network.ScriptCalls;
 
@@ -41,11 +41,11 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > sent, "the call was sent again");
         _network.PassReplies();
 
-        (await putting.WithPatience()).ShouldBe(await _elsewhere.GetAsync<int>("b"));
+        (await putting.WithPatience()).ShouldBe(await _otherStore.GetAsync<int>("b"));
     }
 
     [Fact]
-    public async Task The_first_call_of_a_script_needs_one_round_trip()
+    public async Task First_call_of_a_script_needs_one_round_trip()
     {
         _network.HoldReplies();
 
@@ -57,20 +57,20 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Calls_do_not_wait_for_the_slow_answers_of_others()
+    public async Task Calls_do_not_wait_for_slow_replies_to_other_calls()
     {
         _network.HoldReplies();
         var puts = Enumerable.Range(0, 200).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
 
         _time.Advance(TimeSpan.FromMilliseconds(250));
 
-        await StoredAsync("key:199");
+        await WaitUntilStoredAsync("key:199");
         _network.PassReplies();
         (await Task.WhenAll(puts).WithPatience()).ShouldAllBe(entry => entry.Version == entry.CreateRevision);
     }
 
     [Fact]
-    public async Task A_call_whose_deadline_has_passed_is_not_sent_again_with_the_others_of_its_batch()
+    public async Task Expired_call_is_not_resent_with_the_rest_of_its_batch()
     {
         // The long deadline gives the later call 7 seconds for retry delays while it waits for a new connection.
         await using var store = new RedisVersionedStore(
@@ -82,7 +82,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         var early = store.PutAsync("key:early", 1).AsTask();
         _time.Advance(TimeSpan.FromSeconds(7));
         var later = store.PutAsync("key:later", 2).AsTask();
-        await StoredAsync("c");
+        await WaitUntilStoredAsync("c");
         await _network.RefuseConnectionsAsync();
         var first = _network.DetainNextRequestContaining("key:early");
         _time.Advance(TimeSpan.FromSeconds(0.5));
@@ -96,8 +96,8 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(ahead)).WithPatience();
         await first.DeliverAsync().WithPatience();
 
-        (await _elsewhere.GetAllAsync<int>(["key:early", "key:later"])).ShouldBe([null, stored]);
+        (await _otherStore.GetAllAsync<int>(["key:early", "key:later"])).ShouldBe([null, stored]);
     }
 
-    private Task StoredAsync(string key) => Eventually.BecomesTrueAsync(async () => await _elsewhere.GetAsync<int>(key) is not null, $"'{key}' is stored");
+    private Task WaitUntilStoredAsync(string key) => Eventually.BecomesTrueAsync(async () => await _otherStore.GetAsync<int>(key) is not null, $"'{key}' is stored");
 }

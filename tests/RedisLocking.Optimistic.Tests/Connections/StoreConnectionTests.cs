@@ -12,7 +12,7 @@ public sealed class StoreConnectionTests
     private static readonly TimeSpan LongDeadline = Patience.ForCall;
 
     [Fact]
-    public async Task Writers_and_watches_leave_a_former_primary_behind_one_name()
+    public async Task Writers_and_watches_switch_to_the_new_primary_behind_a_single_endpoint()
     {
         await using var redis = await RedisBehindOneName.StartAsync();
         var options = new RedisStoreOptions { ConnectionString = redis.Name.Endpoint, OperationDeadline = LongDeadline };
@@ -35,7 +35,7 @@ public sealed class StoreConnectionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_password_that_rotates_fails_no_call(bool fromFile)
+    public async Task Password_rotation_does_not_fail_any_call(bool fromFile)
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
         using var password = await RotatingPassword.CreateAsync(server);
@@ -58,7 +58,7 @@ public sealed class StoreConnectionTests
     }
 
     [Fact]
-    public async Task A_server_that_can_evict_values_is_logged()
+    public async Task Store_logs_a_warning_if_the_server_can_evict_values()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions
         {

@@ -9,7 +9,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     private VersionGroup Order => Store.Group("order:42");
 
     [Fact]
-    public async Task Every_change_of_a_member_raises_the_groups_version_whoever_makes_it()
+    public async Task Every_change_to_a_member_increases_the_group_version()
     {
         var versions = new List<long> { await Order.GetVersionAsync() };
         await Store.PutAsync(Order.Key("head"), "open");
@@ -26,7 +26,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task What_belongs_to_another_group_or_to_none_does_not_touch_it()
+    public async Task Group_version_is_unaffected_by_reads_and_changes_to_other_entries()
     {
         await Store.PutAsync(Order.Key("head"), 1);
         var version = await Order.GetVersionAsync();
@@ -39,7 +39,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task Two_that_change_different_members_conflict()
+    public async Task Concurrent_changes_to_different_group_members_conflict()
     {
         await Order.ChangeAsync(0, [EntryChange.Put(Order.Key("head"), "open"), EntryChange.Put(Order.Key("line:1"), 3)]);
         var mine = await Order.ReadAsync(["head", "line:1", "line:2"]);
@@ -64,7 +64,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_group_whose_members_are_gone_has_no_version_and_a_new_one_never_an_earlier_one()
+    public async Task Empty_group_has_version_zero_and_a_recreated_group_has_a_higher_version()
     {
         var first = await Order.ChangeAsync(0, [EntryChange.Put(Order.Key("head"), 1), EntryChange.Put(Order.Key("line"), 1)]);
         await Store.DeleteAsync(Order.Key("head"));
@@ -76,7 +76,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_transaction_may_depend_on_a_groups_version()
+    public async Task Transaction_can_compare_a_group_version()
     {
         await Store.PutAsync(Order.Key("head"), 1);
         var version = await Order.GetVersionAsync();
@@ -88,7 +88,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_body_that_has_read_the_groups_version_runs_again_if_any_member_changes()
+    public async Task Transaction_body_that_read_a_group_version_is_retried_when_any_member_changes()
     {
         await Store.PutAsync(Order.Key("head"), "open");
         var attempts = 0;
@@ -108,7 +108,7 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task What_is_no_member_is_refused()
+    public async Task Group_rejects_nonmember_keys_and_invalid_arguments()
     {
         (await Should.ThrowAsync<ArgumentException>(async () => await Order.ChangeAsync(0, [EntryChange.Put("other", 1)])))
             .Message.ShouldContain("'other' is not a member of the group 'order:42'");

@@ -10,7 +10,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     private IDistributedLock Mutex => Tested.Locks.Mutex(Tested.LockName);
 
     [Fact]
-    public async Task A_holder_writes_and_who_has_released_does_not()
+    public async Task Guarded_write_succeeds_only_until_the_lease_is_released()
     {
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Store.Txn().If(lease.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
@@ -22,7 +22,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
 
     // A local handoff reuses the lease ID in the store, so that ID then represents a different lease.
     [Fact]
-    public async Task A_lease_that_was_passed_on_inside_the_process_is_not_held_by_its_former_holder()
+    public async Task Previous_holder_fails_the_guard_after_a_local_handoff()
     {
         var first = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = Mutex.AcquireAsync(TimeSpan.FromMinutes(1)).AsTask();
@@ -34,7 +34,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_guarded_lease_that_is_released_while_somebody_waits_is_held_by_the_next_alone()
+    public async Task Only_the_next_holder_passes_the_guard_after_a_guarded_lease_is_released_to_a_waiter()
     {
         var first = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
@@ -47,7 +47,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_guard_in_a_nested_transaction_counts_as_well()
+    public async Task Lease_guard_works_in_a_nested_transaction()
     {
         await using var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         var nested = Op.Txn([lease.IsHeld()], [Op.Put("a", 1)]);
@@ -58,10 +58,10 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Theory]
     [InlineData(LockMode.Read)]
     [InlineData(LockMode.Write)]
-    public async Task Readers_and_writers_write_as_long_as_they_hold_the_lock(LockMode mode)
+    public async Task Read_and_write_leases_pass_the_guard_while_they_are_held(LockMode mode)
     {
-        var one = mode == LockMode.Read ? Tested.Locks.ReadLock(Tested.LockName) : Tested.Locks.WriteLock(Tested.LockName);
-        var first = await one.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var distributedLock = mode == LockMode.Read ? Tested.Locks.ReadLock(Tested.LockName) : Tested.Locks.WriteLock(Tested.LockName);
+        var first = await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
         // A waiter changes how Redis stores the holder.
@@ -76,7 +76,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_body_that_requires_a_lock_writes_only_under_it()
+    public async Task Transaction_body_that_requires_a_lease_writes_only_while_it_is_held()
     {
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         await Store.RunAsync(async tx =>
@@ -102,7 +102,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task Leases_on_which_no_transaction_can_depend_are_refused()
+    public async Task Unsupported_leases_are_rejected_as_guards()
     {
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If(new StrangeLease().IsHeld()).Then(Op.Put("a", 1)).CommitAsync()))
             .Message.ShouldContain("StrangeLease");

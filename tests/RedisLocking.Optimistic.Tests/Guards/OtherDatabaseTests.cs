@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic.Tests.Guards;
 public sealed class OtherDatabaseTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
-    public async Task A_condition_on_a_lease_in_another_database_is_refused_with_both_numbers()
+    public async Task Lease_guard_in_another_database_throws_an_error_with_both_database_numbers()
     {
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = $"{redis.Server.ConnectionString},defaultDatabase=1", OperationDeadline = Patience.ForCall });
@@ -15,8 +15,8 @@ public sealed class OtherDatabaseTests(RedisServerFixture redis) : IClassFixture
             new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
 
-        var refused = await Should.ThrowAsync<ArgumentException>(async () => await store.Txn().If(lease.IsHeld()).Then(Op.Put("a", 1)).CommitAsync());
+        var exception = await Should.ThrowAsync<ArgumentException>(async () => await store.Txn().If(lease.IsHeld()).Then(Op.Put("a", 1)).CommitAsync());
 
-        refused.Message.ShouldContain("'order:42' is in the logical database 1 of its server, and the store is in 0");
+        exception.Message.ShouldContain("'order:42' is in the logical database 1 of its server, and the store is in 0");
     }
 }

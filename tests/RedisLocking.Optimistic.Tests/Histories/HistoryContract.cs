@@ -14,22 +14,22 @@ public abstract class HistoryContract<TFixture>(TFixture fixture) : StoreContrac
     [InlineData(StmIsolation.Serializable, 3)]
     [InlineData(StmIsolation.Serializable, 4)]
     [InlineData(StmIsolation.RepeatableReads, 5)]
-    public async Task What_was_committed_is_explained_by_one_after_the_other(StmIsolation isolation, int seed)
+    public async Task Committed_transactions_are_serializable(StmIsolation isolation, int seed)
     {
         var history = await RandomWorkload.RunAsync(new RecordedStore(Store), isolation, seed, Rounds);
 
         new SerializationGraph(history).FindCycle().ShouldBeNull();
-        history.Sum(one => one.Writes.Count).ShouldBePositive();
+        history.Sum(transaction => transaction.Writes.Count).ShouldBePositive();
     }
 
     // ReadCommitted allows lost updates, but not dirty reads or interleaved commits.
     [Fact]
-    public async Task What_was_read_of_committed_values_has_no_cycle_of_writes_and_their_reads()
+    public async Task ReadCommitted_history_has_no_dirty_reads_or_write_dependency_cycles()
     {
         var history = await RandomWorkload.RunAsync(new RecordedStore(Store), StmIsolation.ReadCommitted, seed: 6, Rounds);
 
-        new SerializationGraph(history).FindCycle(why => why != Dependency.ReadWrite).ShouldBeNull();
-        var written = history.SelectMany(one => one.Writes.Select(write => (write.Key, write.Value))).ToHashSet();
-        history.SelectMany(one => one.Reads).Where(read => read.Version != 0).ShouldAllBe(read => written.Contains(read));
+        new SerializationGraph(history).FindCycle(dependency => dependency != Dependency.ReadWrite).ShouldBeNull();
+        var written = history.SelectMany(transaction => transaction.Writes.Select(write => (write.Key, write.Value))).ToHashSet();
+        history.SelectMany(transaction => transaction.Reads).Where(read => read.Version != 0).ShouldAllBe(read => written.Contains(read));
     }
 }

@@ -7,13 +7,13 @@ internal static class RandomWorkload
 {
     private const int Workers = 8;
     private const int Keys = 4;
-    private static readonly StmOptions Patient = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.FromMilliseconds(5) };
+    private static readonly StmOptions ManyAttempts = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.FromMilliseconds(5) };
 
     public static async Task<IReadOnlyList<CommittedTransaction>> RunAsync(RecordedStore store, StmIsolation isolation, int seed, int rounds)
     {
         var histories = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker =>
-            Task.Run(() => WorkAsync(store, Patient with { Isolation = isolation }, worker, new Random((seed * Workers) + worker), rounds)))).WithPatience();
-        return [.. histories.SelectMany(one => one)];
+            Task.Run(() => WorkAsync(store, ManyAttempts with { Isolation = isolation }, worker, new Random((seed * Workers) + worker), rounds)))).WithPatience();
+        return [.. histories.SelectMany(history => history)];
     }
 
     private static async Task<List<CommittedTransaction>> WorkAsync(RecordedStore store, StmOptions options, int worker, Random random, int rounds)
@@ -37,14 +37,14 @@ internal static class RandomWorkload
             async tx =>
             {
                 reads.Clear();
-                var mine = new HashSet<string>(StringComparer.Ordinal);
+                var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
                 foreach (var (key, writes) in steps)
                 {
                     // Yield so that transactions overlap even on a single processor.
                     await Task.Yield();
-                    if (writes && mine.Add(key))
+                    if (writes && writtenKeys.Add(key))
                         tx.Put(key, name);
-                    else if (!mine.Contains(key))
+                    else if (!writtenKeys.Contains(key))
                         reads.Add((key, (await tx.GetEntryAsync<string>(key))?.Version ?? 0));
                 }
             },

@@ -22,7 +22,7 @@ internal class RecordedStore(IVersionedStore store) : IVersionedStore
         var reply = Change(request, await store.ExecuteAsync(changed, cancellationToken));
         if (reply.Succeeded && Written.Value is { } written)
         {
-            foreach (var entry in request.Then.Zip(reply.Replies).Where(one => one.First.Kind == OperationKind.Put).Select(one => one.Second.Entry!))
+            foreach (var entry in request.Then.Zip(reply.Replies).Where(pair => pair.First.Kind == OperationKind.Put).Select(pair => pair.Second.Entry!))
                 written[entry.Key] = entry.Version;
         }
 

@@ -19,12 +19,12 @@ internal enum Dependency
 /// </summary>
 internal sealed class SerializationGraph
 {
-    private readonly Dictionary<CommittedTransaction, List<(CommittedTransaction Later, Dependency Why)>> _edges;
+    private readonly Dictionary<CommittedTransaction, List<(CommittedTransaction Later, Dependency Kind)>> _edges;
 
     public SerializationGraph(IReadOnlyList<CommittedTransaction> history)
     {
-        _edges = history.ToDictionary(one => one, _ => new List<(CommittedTransaction, Dependency)>());
-        var writers = history.SelectMany(one => one.Writes.Select(write => (write.Key, Version: write.Value, Writer: one)))
+        _edges = history.ToDictionary(transaction => transaction, _ => new List<(CommittedTransaction, Dependency)>());
+        var writers = history.SelectMany(transaction => transaction.Writes.Select(write => (write.Key, Version: write.Value, Writer: transaction)))
             .GroupBy(write => write.Key).ToDictionary(writes => writes.Key, writes => writes.OrderBy(write => write.Version).ToList());
 
         // If two transactions wrote the same version, each one overwrote the other.
@@ -52,30 +52,30 @@ internal sealed class SerializationGraph
     }
 
     /// <summary>Returns a description of each edge in a cycle, or null if there is no cycle.</summary>
-    /// <param name="counted">Selects the dependencies to consider, or null for all.</param>
-    public IReadOnlyList<string>? FindCycle(Func<Dependency, bool>? counted = null)
+    /// <param name="include">Selects the dependencies to consider, or null for all.</param>
+    public IReadOnlyList<string>? FindCycle(Func<Dependency, bool>? include = null)
     {
         var finished = new HashSet<CommittedTransaction>();
-        var path = new List<(CommittedTransaction From, Dependency Why)>();
-        return _edges.Keys.Select(start => Search(start, counted ?? (_ => true), finished, path)).FirstOrDefault(cycle => cycle is not null);
+        var path = new List<(CommittedTransaction From, Dependency Kind)>();
+        return _edges.Keys.Select(start => Search(start, include ?? (_ => true), finished, path)).FirstOrDefault(cycle => cycle is not null);
     }
 
     private List<string>? Search(
         CommittedTransaction at,
-        Func<Dependency, bool> counted,
+        Func<Dependency, bool> include,
         HashSet<CommittedTransaction> finished,
-        List<(CommittedTransaction From, Dependency Why)> path)
+        List<(CommittedTransaction From, Dependency Kind)> path)
     {
         if (finished.Contains(at))
             return null;
-        if (path.FindIndex(step => step.From == at) is var begins and >= 0)
-            return [.. path[begins..].Select((step, index) =>
-                $"{step.From} → {(begins + index + 1 < path.Count ? path[begins + index + 1].From : at)} ({step.Why})")];
+        if (path.FindIndex(step => step.From == at) is var cycleStart and >= 0)
+            return [.. path[cycleStart..].Select((step, index) =>
+                $"{step.From} → {(cycleStart + index + 1 < path.Count ? path[cycleStart + index + 1].From : at)} ({step.Kind})")];
 
-        foreach (var (later, why) in _edges[at].Where(edge => counted(edge.Why)))
+        foreach (var (later, dependency) in _edges[at].Where(edge => include(edge.Kind)))
         {
-            path.Add((at, why));
-            if (Search(later, counted, finished, path) is { } cycle)
+            path.Add((at, dependency));
+            if (Search(later, include, finished, path) is { } cycle)
                 return cycle;
             path.RemoveAt(path.Count - 1);
         }
@@ -84,9 +84,9 @@ internal sealed class SerializationGraph
         return null;
     }
 
-    private void Add(CommittedTransaction earlier, CommittedTransaction later, Dependency why)
+    private void Add(CommittedTransaction earlier, CommittedTransaction later, Dependency dependency)
     {
         if (earlier != later)
-            _edges[earlier].Add((later, why));
+            _edges[earlier].Add((later, dependency));
     }
 }

@@ -27,7 +27,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task The_first_release_cannot_write_past_the_history_and_can_again_without_it()
+    public async Task First_release_can_write_only_while_history_is_disabled()
     {
         await _store.History.EnableAsync(new HistoryLimits());
 
@@ -40,7 +40,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_store_without_a_history_has_none_of_its_keys()
+    public async Task Store_without_history_creates_no_history_keys()
     {
         await _store.PutAsync("a", 1);
         await _store.PutAsync("a", 2);
@@ -49,7 +49,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_deleted_state_is_reported_with_its_keys()
+    public async Task Missing_history_record_is_reported_with_the_affected_keys()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var first = await _store.PutAsync("a", 1);
@@ -63,7 +63,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_Lua_error_that_the_script_has_caught_names_its_file_and_line()
+    public async Task Caught_Lua_error_includes_its_file_and_line()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var first = await _store.PutAsync("a", 1);
@@ -75,7 +75,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task States_beyond_the_greatest_age_are_removed_by_later_writes()
+    public async Task Records_older_than_MaxAge_are_removed_by_later_writes()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });
         var first = await _store.PutAsync("a", 0);
@@ -91,7 +91,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task Large_transactions_remove_as_many_old_states_as_they_add()
+    public async Task Large_transactions_remove_as_many_old_records_as_they_add()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });
         await _redis.SendAsync("HSET", "store:revision:history", "age", "1");
@@ -103,7 +103,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task As_many_versions_are_kept_as_the_limit_says()
+    public async Task History_retains_the_number_of_versions_specified_by_MaxVersions()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxVersions = 3 });
         var quiet = await _store.PutAsync("quiet", 0);
@@ -123,7 +123,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_history_that_was_deleted_ends_its_watches_and_can_begin_anew()
+    public async Task Deleted_history_fails_its_watches_and_can_be_enabled_again()
     {
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("DEL", "store:revision:history");
@@ -138,7 +138,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_watch_does_not_wait_for_the_end_of_an_error_that_remains()
+    public async Task Watch_fails_on_a_permanent_error_instead_of_retrying()
     {
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("SET", "store:revision", "text");
@@ -148,15 +148,15 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_damaged_entry_ends_only_its_own_watches()
+    public async Task Corrupted_entry_fails_only_the_watches_of_that_entry()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var began = (await _store.PutAsync("begin", 0)).ModifyRevision;
+        var startRevision = (await _store.PutAsync("begin", 0)).ModifyRevision;
         await _store.ChangeAllAsync([EntryChange.Put("damaged", 1), EntryChange.Put("a", 1)]);
         await _redis.SendAsync("SET", "store:{damaged}", "text");
 
         var watches = Enumerable.Range(0, 20)
-            .Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), began).FirstAsync().AsTask()).ToList();
+            .Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), startRevision).FirstAsync().AsTask()).ToList();
 
         await Should.ThrowAsync<StoreUnavailableException>(() => watches[10].WithPatience());
         watches.RemoveAt(10);
@@ -164,7 +164,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task A_history_whose_revision_was_deleted_begins_anew()
+    public async Task History_starts_over_after_the_revision_key_is_deleted()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var before = await _store.PutAsync("a", 1);
@@ -178,7 +178,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
-    public async Task The_memory_of_a_full_server_can_be_freed()
+    public async Task History_can_be_compacted_and_disabled_on_a_full_server()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         await WriteAsync();
@@ -201,9 +201,9 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     private async Task<IAsyncEnumerator<Change<int>>> BeginWatchAsync()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var began = (await _store.PutAsync("a", 1)).ModifyRevision;
+        var startRevision = (await _store.PutAsync("a", 1)).ModifyRevision;
         await _store.PutAsync("a", 2);
-        var watch = _store.WatchAsync<int>(KeyRange.All, began).GetAsyncEnumerator();
+        var watch = _store.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
         (await watch.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
         return watch;
     }

@@ -16,7 +16,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         OperationDeadline = TimeSpan.FromSeconds(30),
     });
     private RespConnection _redis = null!;
-    private long _began;
+    private long _startRevision;
 
     public async ValueTask InitializeAsync()
     {
@@ -24,7 +24,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         await _redis.SendAsync("FLUSHALL");
         await _store.History.EnableAsync(new HistoryLimits());
         await _store.PutAsync("b", 0);
-        _began = (await _store.PutAsync("a", 0)).ModifyRevision;
+        _startRevision = (await _store.PutAsync("a", 0)).ModifyRevision;
     }
 
     public async ValueTask DisposeAsync()
@@ -34,18 +34,18 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_watch_that_has_returned_a_lost_change_is_told_so_and_other_watches_miss_none_that_replaced_it()
+    public async Task Watch_that_returned_a_lost_change_throws_and_other_watches_receive_all_replacement_changes()
     {
-        await using var affected = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
-        await using var other = _store.WatchAsync<int>(KeyRange.Key("b"), _began).GetAsyncEnumerator();
+        await using var affected = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
+        await using var other = _store.WatchAsync<int>(KeyRange.Key("b"), _startRevision).GetAsyncEnumerator();
         await _store.PutAsync("b", 1);
         (await other.NextAsync()).Entry!.Value.ShouldBe(1);
         var next = other.NextAsync();
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await _store.PutAsync("a", 2);
         (await affected.NextAsync()).Entry!.Value.ShouldBe(2);
 
-        await LoseAsync();
+        await RestoreBackupAsync();
         await _store.PutAsync("b", 3);
         await _store.PutAsync("b", 4);
 
@@ -57,50 +57,50 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_watch_that_follows_a_listing_is_told_if_a_listed_change_is_lost(bool isFirstListing)
+    public async Task Watch_that_follows_a_listing_throws_if_a_listed_change_is_lost(bool isFirstListing)
     {
         // The first listing consumes a revision without recording a change.
         if (!isFirstListing)
             await _store.CountAsync(KeyRange.All);
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await _store.PutAsync("a", 1);
         var listed = await _store.ListAsync<int>(KeyRange.All);
-        var (watch, waiting) = await WaitAsync(KeyRange.Key("a"), listed.Revision);
+        var (watch, waiting) = await StartWatchAsync(KeyRange.Key("a"), listed.Revision);
 
-        await LoseAsync();
+        await RestoreBackupAsync();
 
         await Should.ThrowAsync<HistoryCompactedException>(() => waiting.WithPatience());
         await watch.DisposeAsync();
     }
 
     [Fact]
-    public async Task A_watch_that_catches_up_is_told_if_a_change_is_lost_that_a_later_page_of_a_listing_showed()
+    public async Task Watch_that_is_catching_up_throws_if_a_change_from_a_later_listing_page_is_lost()
     {
         await _store.PutAsync("a", 1);
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 200).Select(number => EntryChange.Put($"{number}", 0))]);
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await _store.PutAsync("a", 2);
-        await using var watch = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
+        await using var watch = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
         (await watch.NextAsync()).Entry!.Value.ShouldBe(1);
 
-        await LoseAsync();
+        await RestoreBackupAsync();
 
         await Should.ThrowAsync<HistoryCompactedException>(watch.NextAsync);
     }
 
     [Fact]
-    public async Task A_quiet_watch_goes_back_no_further_than_it_must()
+    public async Task Idle_watch_rewinds_no_further_than_necessary_after_a_loss()
     {
-        await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
-        var (quiet, waiting) = await WaitAsync(KeyRange.Key("b"), _began);
+        await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
+        var (quiet, waiting) = await StartWatchAsync(KeyRange.Key("b"), _startRevision);
         var old = await PutLaterAsync();
         await PutLaterAsync();
         await PutLaterAsync();
         await _store.History.CompactAsync(old);
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await PutLaterAsync();
 
-        await LoseAsync();
+        await RestoreBackupAsync();
         await _store.PutAsync("b", 1);
 
         (await waiting.WithPatience()).ShouldBeTrue();
@@ -116,17 +116,17 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_lost_change_that_waits_for_a_busy_consumer_is_not_returned()
+    public async Task Lost_change_that_is_buffered_for_a_slow_consumer_is_not_returned()
     {
         await _store.PutAsync("a", 1);
-        await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
-        await using var quick = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
+        await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
+        await using var quick = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
         await Task.WhenAll(busy.NextAsync(), quick.NextAsync());
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await _store.PutAsync("a", 2);
         (await quick.NextAsync()).Entry!.Value.ShouldBe(2);
 
-        await LoseAsync();
+        await RestoreBackupAsync();
         await Should.ThrowAsync<HistoryCompactedException>(quick.NextAsync);
         await _store.PutAsync("a", 3);
 
@@ -134,38 +134,38 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task The_position_of_a_page_without_changes_also_tells_a_loss()
+    public async Task Position_of_an_empty_page_also_detects_lost_changes()
     {
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await _store.PutAsync("a", 1);
         var history = (IRangeHistory)_store.History;
-        var page = await history.ReadRangeChangesAsync(KeyRange.Key("b"), ChangePosition.EndOf(_began), StoreLimits.MaxNumber, 10);
+        var page = await history.ReadRangeChangesAsync(KeyRange.Key("b"), ChangePosition.EndOf(_startRevision), StoreLimits.MaxNumber, 10);
 
-        await LoseAsync();
+        await RestoreBackupAsync();
 
         await Should.ThrowAsync<HistoryCompactedException>(
             async () => await history.ReadRangeChangesAsync(KeyRange.Key("b"), page.Position!.Value, StoreLimits.MaxNumber, 10));
     }
 
     [Fact]
-    public async Task A_watch_that_is_continued_after_a_lost_change_is_told_so()
+    public async Task Watch_that_resumes_from_a_lost_change_throws()
     {
-        await BeginToLoseAsync();
+        await TakeBackupAsync();
         await _store.PutAsync("a", 1);
-        var lost = await _store.ListChangesAsync<int>(KeyRange.All, _began).SingleAsync();
-        await LoseAsync();
+        var lost = await _store.ListChangesAsync<int>(KeyRange.All, _startRevision).SingleAsync();
+        await RestoreBackupAsync();
         var kept = await _store.PutAsync("a", 2);
 
-        var refused = await Should.ThrowAsync<HistoryCompactedException>(
+        var exception = await Should.ThrowAsync<HistoryCompactedException>(
             async () => await _store.WatchAsync<int>(KeyRange.All, lost.Position).FirstAsync().AsTask().WithPatience());
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.ListChangesAsync<int>(KeyRange.All, lost.Position).ToListAsync());
 
-        refused.OldestRevision.ShouldBeLessThan(kept.ModifyRevision);
-        (await _store.ListChangesAsync<int>(KeyRange.All, refused.OldestRevision).LastAsync()).Revision.ShouldBe(kept.ModifyRevision);
+        exception.OldestRevision.ShouldBeLessThan(kept.ModifyRevision);
+        (await _store.ListChangesAsync<int>(KeyRange.All, exception.OldestRevision).LastAsync()).Revision.ShouldBe(kept.ModifyRevision);
     }
 
     // Starts a watch and waits until its first read has completed. A second watch from the same position is read with it or after it.
-    private async Task<(IAsyncEnumerator<Change<int>> Watch, Task<bool> Waiting)> WaitAsync(KeyRange range, long after)
+    private async Task<(IAsyncEnumerator<Change<int>> Watch, Task<bool> Waiting)> StartWatchAsync(KeyRange range, long after)
     {
         var watch = _store.WatchAsync<int>(range, after).GetAsyncEnumerator();
         var waiting = watch.MoveNextAsync().AsTask();
@@ -176,13 +176,13 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     }
 
     // Takes a backup, so that subsequent changes can be lost. Simulates a replica whose clock is one hour behind.
-    private async Task BeginToLoseAsync()
+    private async Task TakeBackupAsync()
     {
         await _redis.SendAsync("EVAL", Backup + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key) or '') end", "0");
         await _redis.SkipRevisionsAsync(TimeSpan.FromHours(1));
     }
 
-    private async Task LoseAsync() =>
+    private async Task RestoreBackupAsync() =>
         await _redis.SendAsync(
             "EVAL",
             Backup + "local dump = redis.call('GET', 'backup:' .. key) redis.call('DEL', key) if dump ~= '' then redis.call('RESTORE', key, 0, dump) end end",

@@ -13,7 +13,7 @@ public sealed class MemoryHistoryLimitsTests
     public MemoryHistoryLimitsTests() => _store = new InMemoryVersionedStore(timeProvider: _time);
 
     [Fact]
-    public async Task A_read_after_a_quiet_time_ends_no_watch()
+    public async Task Read_after_an_idle_period_does_not_invalidate_watches()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });
         var last = (await _store.PutAsync("a", 1)).ModifyRevision;
@@ -28,7 +28,7 @@ public sealed class MemoryHistoryLimitsTests
     }
 
     [Fact]
-    public async Task As_many_versions_are_kept_as_the_limit_says_after_a_minute()
+    public async Task MaxVersions_trims_versions_that_are_older_than_one_minute()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxVersions = 3 });
         var versions = new List<Entry<int>>();

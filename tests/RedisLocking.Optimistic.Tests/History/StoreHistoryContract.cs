@@ -9,31 +9,31 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     private static readonly string[] Keys = ["a", "b", "{g}:a", "{g}:b"];
 
     [Fact]
-    public async Task An_entry_is_read_as_it_was_at_a_revision_and_at_a_time()
+    public async Task Entry_can_be_read_as_of_a_revision_or_a_time()
     {
         var first = await Store.PutAsync("a", 1);
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("other", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
         var second = await OtherStore.PutAsync("a", 2);
         await OtherStore.DeleteAsync("a");
         var third = await Store.PutAsync("a", 3);
 
-        (await Store.GetAsOfAsync<int>("a", began)).ShouldBe(first);
+        (await Store.GetAsOfAsync<int>("a", startRevision)).ShouldBe(first);
         (await Store.GetAsOfAsync<int>("a", second.ModifyRevision)).ShouldBe(second);
         (await Store.GetAsOfAsync<int>("a", third.ModifyRevision - 1)).ShouldBeNull();
         (await Store.GetAsOfAsync<int>("a", third.ModifyRevision)).ShouldBe(third);
-        (await Store.GetAsOfAsync<int>("a", TimeOf(second.ModifyRevision))).ShouldBe(second);
+        (await Store.GetAsOfAsync<int>("a", ToTime(second.ModifyRevision))).ShouldBe(second);
         (await Store.GetAsOfAsync<int>("a", DateTimeOffset.UtcNow.AddDays(1))).ShouldBe(third);
     }
 
     [Fact]
-    public async Task Any_revision_shows_what_a_replay_of_the_changes_gives()
+    public async Task Reading_any_revision_matches_a_replay_of_the_changes()
     {
         await Store.ChangeAllAsync([.. Keys.Select(key => EntryChange.Put(key, -1))]);
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", -2)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", -2)).ModifyRevision;
         var state = Keys.ToDictionary(key => key, key => (int?)(key == "a" ? -2 : -1));
-        var states = new List<(long Revision, int?[] Values)> { (began, [.. Keys.Select(key => state[key])]) };
+        var states = new List<(long Revision, int?[] Values)> { (startRevision, [.. Keys.Select(key => state[key])]) };
         var random = new Random(33);
         for (var round = 0; round < 60; round++)
         {
@@ -42,12 +42,12 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
             var result = await (round % 2 == 0 ? Store : OtherStore).Txn().Then(Op.Delete(other), Op.Put(key, round)).CommitAsync();
             state[other] = null;
             state[key] = round;
-            states.Add((result.Revision, [.. Keys.Select(one => state[one])]));
+            states.Add((result.Revision, [.. Keys.Select(candidate => state[candidate])]));
         }
 
         var replayed = Keys.ToDictionary(key => key, key => (int?)(key == "a" ? -2 : -1));
-        var last = began;
-        await foreach (var change in Store.ListChangesAsync<int>(KeyRange.All, began))
+        var last = startRevision;
+        await foreach (var change in Store.ListChangesAsync<int>(KeyRange.All, startRevision))
         {
             change.Revision.ShouldBeGreaterThanOrEqualTo(last);
             if (change.Revision > last)
@@ -63,7 +63,7 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     }
 
     [Fact]
-    public async Task The_changes_between_two_revisions_are_listed_once_in_pages_of_any_size()
+    public async Task Changes_between_two_revisions_are_listed_once_across_pages()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var before = (await Store.PutAsync("before", 0)).ModifyRevision;
@@ -91,7 +91,7 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     }
 
     [Fact]
-    public async Task What_is_compacted_is_refused_with_the_oldest_revision()
+    public async Task Reading_a_compacted_revision_throws_with_the_oldest_available_revision()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var old = await Store.PutAsync("a", 1);
@@ -109,43 +109,43 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     }
 
     [Fact]
-    public async Task Changes_that_a_watch_may_not_have_read_outlive_a_limit_by_number()
+    public async Task Recent_changes_are_retained_for_watches_despite_MaxVersions()
     {
         await Store.History.EnableAsync(new HistoryLimits { MaxVersions = 1 });
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         for (var number = 1; number <= 5; number++)
             await OtherStore.PutAsync("a", number);
 
-        (await Store.ListChangesAsync<int>(KeyRange.All, began).Select(change => change.Entry!.Value).ToListAsync()).ShouldBe([1, 2, 3, 4, 5]);
+        (await Store.ListChangesAsync<int>(KeyRange.All, startRevision).Select(change => change.Entry!.Value).ToListAsync()).ShouldBe([1, 2, 3, 4, 5]);
     }
 
     [Fact]
-    public async Task A_compaction_does_not_refuse_a_reader_that_has_all_changes()
+    public async Task Compaction_does_not_affect_a_reader_that_is_up_to_date()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         // The first listing builds an index, which consumes a revision.
         await Store.CountAsync(KeyRange.All);
 
         await Store.History.CompactAsync(StoreLimits.MaxNumber);
 
-        (await Store.ListChangesAsync<int>(KeyRange.All, began).ToListAsync()).ShouldBeEmpty();
+        (await Store.ListChangesAsync<int>(KeyRange.All, startRevision).ToListAsync()).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Without_a_history_nothing_earlier_can_be_read()
+    public async Task Past_reads_fail_when_history_is_disabled()
     {
         var entry = await Store.PutAsync("a", 1);
-        await ShouldHaveNoneAsync();
+        await AssertHistoryDisabledAsync();
 
         await Store.History.EnableAsync(new HistoryLimits());
         await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.GetAsOfAsync<int>("a", entry.ModifyRevision - 1));
         await Store.PutAsync("a", 2);
         await OtherStore.History.DisableAsync();
-        await ShouldHaveNoneAsync();
+        await AssertHistoryDisabledAsync();
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(2);
 
-        async Task ShouldHaveNoneAsync()
+        async Task AssertHistoryDisabledAsync()
         {
             (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.GetAsOfAsync<int>("a", entry.ModifyRevision)))
                 .Message.ShouldContain("History is not enabled");
@@ -155,14 +155,14 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     }
 
     [Fact]
-    public async Task An_entry_that_is_created_and_deleted_in_one_transaction_leaves_no_change()
+    public async Task Entry_created_and_deleted_in_one_transaction_records_no_change()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 1)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 1)).ModifyRevision;
 
         await Store.Txn().Then(Op.Put("b", 1), Op.Delete("b")).CommitAsync();
 
-        (await Store.ListChangesAsync<int>(KeyRange.All, began).ToListAsync()).ShouldBeEmpty();
+        (await Store.ListChangesAsync<int>(KeyRange.All, startRevision).ToListAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -181,7 +181,7 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     }
 
     [Fact]
-    public async Task Limits_and_revisions_out_of_range_are_refused()
+    public async Task Out_of_range_history_limits_and_revisions_are_rejected()
     {
         Should.Throw<ArgumentOutOfRangeException>(() => new HistoryLimits { MaxVersions = 0 }).Message.ShouldContain("between 1 and 1,000,000");
         Should.Throw<ArgumentOutOfRangeException>(() => new HistoryLimits { MaxAge = TimeSpan.Zero }).Message.ShouldContain("between 1 s and 3,650 days");
@@ -191,5 +191,5 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.History.ReadAsync([], 1))).Message.ShouldContain("1 to 1,000 keys");
     }
 
-    private static DateTimeOffset TimeOf(long revision) => DateTimeOffset.UnixEpoch.AddTicks(revision * TimeSpan.TicksPerMicrosecond);
+    private static DateTimeOffset ToTime(long revision) => DateTimeOffset.UnixEpoch.AddTicks(revision * TimeSpan.TicksPerMicrosecond);
 }

@@ -14,14 +14,14 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         OperationDeadline = TimeSpan.FromSeconds(30),
     });
     private RespConnection _redis = null!;
-    private long _began;
+    private long _startRevision;
 
     public async ValueTask InitializeAsync()
     {
         _redis = await fixture.Server.ConnectAsync();
         await _redis.SendAsync("FLUSHALL");
         await _store.History.EnableAsync(new HistoryLimits { MaxVersions = 1, MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
-        _began = (await _store.PutAsync("begin", 0)).ModifyRevision;
+        _startRevision = (await _store.PutAsync("begin", 0)).ModifyRevision;
     }
 
     public async ValueTask DisposeAsync()
@@ -33,12 +33,12 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task No_change_is_skipped_that_was_removed_without_a_name(bool bySecondRelease)
+    public async Task Change_that_was_trimmed_without_recording_its_key_is_not_silently_skipped(bool bySecondRelease)
     {
         await _store.PutAsync("quiet", 1);
         await _store.PutAsync("quiet", 2);
         await TrimBusyAsync();
-        (await QuietAsync()).Count.ShouldBe(2);
+        (await ListQuietChangesAsync()).Count.ShouldBe(2);
 
         // Neither case updates the "dropped" field, because it already refers to a later change.
         if (bySecondRelease)
@@ -51,33 +51,33 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
             await _redis.SendAsync("DEL", "store:revision:trimmed");
         }
 
-        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
         await TrimBusyAsync();
-        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
     }
 
     [Fact]
-    public async Task Entries_are_named_again_after_the_second_release_has_gone()
+    public async Task Trimmed_keys_are_tracked_again_after_the_second_release_stops_writing()
     {
         await _store.PutAsync("old", 1);
         await _store.PutAsync("old", 2);
         await _redis.TrimAsSecondReleaseAsync("old");
-        _began = (await _store.PutAsync("quiet", 1)).ModifyRevision;
+        _startRevision = (await _store.PutAsync("quiet", 1)).ModifyRevision;
         await _store.PutAsync("quiet", 2);
 
         await TrimBusyAsync();
 
-        (await QuietAsync()).Single().Entry!.Value.ShouldBe(2);
+        (await ListQuietChangesAsync()).Single().Entry!.Value.ShouldBe(2);
     }
 
     [Fact]
-    public async Task Ended_entries_leave_nothing_and_the_second_release_finds_that_in_the_fields_that_it_reads()
+    public async Task Trimming_expired_entries_removes_their_keys_and_updates_the_fields_that_the_second_release_reads()
     {
         const int entries = 100;
         await Task.WhenAll(
             Enumerable.Range(0, entries).Select(async number => await _store.PutAsync($"code:{number}", 0, Lifetime.Of(TimeSpan.FromMilliseconds(1)))));
         await Eventually.BecomesTrueAsync(async () => await _store.CountAsync(KeyRange.Prefix("code:")) == 0, "the entries have expired");
-        var last = await _store.ListChangesAsync<int>(KeyRange.All, _began).LastAsync();
+        var last = await _store.ListChangesAsync<int>(KeyRange.All, _startRevision).LastAsync();
         await _redis.SkipRevisionsAsync(Later);
 
         const int writes = (2 * entries / 16) + 1;
@@ -93,11 +93,11 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     }
 
     [Fact]
-    public async Task A_running_watch_goes_on_when_the_change_that_it_last_looked_at_is_removed()
+    public async Task Running_watch_continues_when_the_last_change_that_it_scanned_is_trimmed()
     {
         await _store.PutAsync("quiet", 1);
         await _store.PutAsync("busy", 0);
-        await using var watch = _store.WatchAsync<int>(KeyRange.Key("quiet"), _began).GetAsyncEnumerator();
+        await using var watch = _store.WatchAsync<int>(KeyRange.Key("quiet"), _startRevision).GetAsyncEnumerator();
         await watch.NextAsync();
 
         await TrimBusyAsync();
@@ -110,7 +110,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     }
 
     [Fact]
-    public async Task No_change_is_skipped_when_the_second_release_has_begun_to_switch_the_history_off()
+    public async Task No_change_is_silently_skipped_while_the_second_release_is_disabling_history()
     {
         await _store.PutAsync("quiet", 1);
         await TrimBusyAsync();
@@ -119,14 +119,14 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         foreach (var key in (string[])["begin", "quiet"])
             await _redis.SendAsync("XDEL", "store:revision:changes", (await _redis.SendAsync("LPOP", $"store:revision:of:{key}")).Text!);
 
-        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
         await TrimBusyAsync();
-        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
     }
 
     [Fact]
     [Tier.System]
-    public async Task No_change_is_skipped_between_two_steps_of_switching_the_history_off()
+    public async Task No_change_is_silently_skipped_between_two_steps_of_disabling_history()
     {
         var quiet = await _store.PutAsync("quiet", 1);
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 500).Select(number => EntryChange.Put($"{number}", 0))]);
@@ -142,7 +142,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         var disabling = other.History.DisableAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => (await _redis.SendAsync("EXISTS", "store:revision:of:quiet")).Number == 0, "the first step is made");
 
-        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("quiet", quiet.ModifyRevision - 1));
 
         network.PassReplies();
@@ -156,5 +156,5 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await _store.PutAsync("busy", 2);
     }
 
-    private async Task<List<Change<int>>> QuietAsync() => await _store.ListChangesAsync<int>(KeyRange.Key("quiet"), _began).ToListAsync();
+    private async Task<List<Change<int>>> ListQuietChangesAsync() => await _store.ListChangesAsync<int>(KeyRange.Key("quiet"), _startRevision).ToListAsync();
 }

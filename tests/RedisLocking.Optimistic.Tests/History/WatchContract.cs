@@ -9,12 +9,12 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task A_watch_from_a_revision_returns_earlier_and_later_changes_once_and_in_order()
+    public async Task Watch_from_a_revision_returns_past_and_future_changes_once_and_in_order()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await Store.PutAsync("a", 1);
-        var watch = TakeAsync(KeyRange.All, began, 300);
+        var watch = TakeAsync(KeyRange.All, startRevision, 300);
         for (var number = 2; number <= 299; number++)
             await OtherStore.PutAsync("a", number);
         await OtherStore.DeleteAsync("a");
@@ -26,12 +26,12 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_watch_continues_between_two_changes_of_one_transaction()
+    public async Task Watch_can_resume_between_two_changes_of_one_transaction()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
-        var handled = (await TakeAsync(KeyRange.All, began, 1).WithPatience())[0];
+        var handled = (await TakeAsync(KeyRange.All, startRevision, 1).WithPatience())[0];
 
         var next = await Store.WatchAsync<int>(KeyRange.All, handled.Position).FirstAsync().AsTask().WithPatience();
         var listed = await Store.ListChangesAsync<int>(KeyRange.All, handled.Position).SingleAsync();
@@ -43,7 +43,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_watch_from_now_begins_with_the_next_change()
+    public async Task Watch_without_a_revision_starts_with_the_next_change()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         await Store.PutAsync("a", -1);
@@ -58,13 +58,13 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task Watches_of_a_key_a_prefix_and_a_group_return_their_changes_only()
+    public async Task Key_prefix_and_group_watches_return_only_matching_changes()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("other", 0)).ModifyRevision;
-        var key = TakeAsync(KeyRange.Key("a"), began, 2);
-        var prefix = TakeAsync(KeyRange.Prefix("a"), began, 3);
-        var group = TakeAsync(KeyRange.Group("g"), began, 1);
+        var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
+        var key = TakeAsync(KeyRange.Key("a"), startRevision, 2);
+        var prefix = TakeAsync(KeyRange.Prefix("a"), startRevision, 3);
+        var group = TakeAsync(KeyRange.Group("g"), startRevision, 1);
 
         foreach (var changed in (string[])["a", "ab", "{g}:a", "b", "a"])
             await OtherStore.PutAsync(changed, 1);
@@ -75,11 +75,11 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_watch_that_falls_behind_the_history_gets_an_error()
+    public async Task Watch_throws_when_it_falls_behind_the_retained_history()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
-        await using var watch = Store.WatchAsync<int>(KeyRange.All, began).GetAsyncEnumerator();
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
+        await using var watch = Store.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
         await Store.PutAsync("a", 1);
         (await watch.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
 
@@ -90,7 +90,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_cancelled_watch_ends_and_one_without_a_history_does_not_begin()
+    public async Task Watch_throws_when_it_is_canceled_or_history_is_disabled()
     {
         await Should.ThrowAsync<InvalidOperationException>(() => TakeAsync(KeyRange.All, after: null, 1));
         await Store.History.EnableAsync(new HistoryLimits());
@@ -103,21 +103,21 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task Watches_that_come_and_go_at_different_places_each_return_their_changes_once_and_in_order()
+    public async Task Overlapping_watches_from_different_positions_each_return_their_changes_once_and_in_order()
     {
         string[] keys = ["a", "ab", "b", "{g}:a", "ä{g}"];
         KeyRange[] ranges = [KeyRange.All, KeyRange.Key("a"), KeyRange.Prefix("a"), KeyRange.Prefix("ä"), KeyRange.Group("g")];
         await Store.History.EnableAsync(new HistoryLimits());
         List<long> revisions = [(await Store.PutAsync("other", 0)).ModifyRevision];
         var random = new Random(44);
-        var watches = new List<(KeyRange Range, long After, int Most, Task<List<Change<int>>> Changes)>();
+        var watches = new List<(KeyRange Range, long After, int MaxCount, Task<List<Change<int>>> Changes)>();
         for (var round = 0; round < 150; round++)
         {
             var range = ranges[random.Next(ranges.Length)];
             var after = revisions[random.Next(revisions.Count)];
-            var most = random.Next(1, 500);
+            var maxCount = random.Next(1, 500);
             watches.Add(
-                (range, after, most, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(most).ToListAsync().AsTask()));
+                (range, after, maxCount, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(maxCount).ToListAsync().AsTask()));
             revisions.Add(
                 (await OtherStore.Txn().Then([.. keys.Where(_ => random.Next(2) == 0).Append("other").Select(key => Op.Put(key, round))]).CommitAsync())
                     .Revision);
@@ -126,18 +126,18 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var all = await Store.ListChangesAsync<int>(KeyRange.All, revisions[0]).ToListAsync();
         await OtherStore.ChangeAllAsync([.. keys.Select(key => EntryChange.Put(key, -1))]);
 
-        foreach (var (range, after, most, changes) in watches)
-            (await changes.WithPatience()).ShouldBe(all.Where(change => change.Revision > after && range.Contains(change.Key)).Take(most));
+        foreach (var (range, after, maxCount, changes) in watches)
+            (await changes.WithPatience()).ShouldBe(all.Where(change => change.Revision > after && range.Contains(change.Key)).Take(maxCount));
     }
 
     [Fact]
-    public async Task A_slow_consumer_holds_up_no_other_and_misses_nothing()
+    public async Task Slow_consumer_misses_no_changes_and_does_not_block_other_watches()
     {
         const int changes = 12;
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", "")).ModifyRevision;
-        await using var slow = Store.WatchAsync<string>(KeyRange.All, began).GetAsyncEnumerator();
-        await using var quick = Store.WatchAsync<string>(KeyRange.All, began).GetAsyncEnumerator();
+        var startRevision = (await Store.PutAsync("a", "")).ModifyRevision;
+        await using var slow = Store.WatchAsync<string>(KeyRange.All, startRevision).GetAsyncEnumerator();
+        await using var quick = Store.WatchAsync<string>(KeyRange.All, startRevision).GetAsyncEnumerator();
         await OtherStore.PutAsync("a", "first");
         await Task.WhenAll(slow.NextAsync(), quick.NextAsync());
 
@@ -155,43 +155,43 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_cancelled_watch_does_not_end_the_others()
+    public async Task Canceling_a_watch_does_not_affect_other_watches()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         using var cancel = new CancellationTokenSource();
-        var cancelled = Store.WatchAsync<int>(KeyRange.All, began, cancel.Token).FirstAsync().AsTask();
-        var other = TakeAsync(KeyRange.All, began, 1);
+        var canceled = Store.WatchAsync<int>(KeyRange.All, startRevision, cancel.Token).FirstAsync().AsTask();
+        var other = TakeAsync(KeyRange.All, startRevision, 1);
 
         await cancel.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => canceled.WithPatience());
         await OtherStore.PutAsync("a", 1);
 
         (await other.WithPatience()).Single().Entry!.Value.ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_watch_that_is_refused_does_not_end_the_others()
+    public async Task Watch_from_a_compacted_revision_does_not_affect_other_watches()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var old = (await Store.PutAsync("a", 0)).ModifyRevision;
         var kept = (await Store.PutAsync("a", 1)).ModifyRevision;
         await Store.History.CompactAsync(kept);
 
-        var refused = TakeAsync(KeyRange.All, old, 1);
+        var rejected = TakeAsync(KeyRange.All, old, 1);
         var other = TakeAsync(KeyRange.All, kept, 1);
         await OtherStore.PutAsync("a", 2);
 
-        (await Should.ThrowAsync<HistoryCompactedException>(() => refused.WithPatience())).OldestRevision.ShouldBe(kept);
+        (await Should.ThrowAsync<HistoryCompactedException>(() => rejected.WithPatience())).OldestRevision.ShouldBe(kept);
         (await other.WithPatience()).Single().Entry!.Value.ShouldBe(2);
     }
 
     [Fact]
-    public async Task A_watch_of_a_quiet_range_moves_on_and_tells_its_position()
+    public async Task Watch_of_an_idle_range_advances_and_reports_its_position()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = ChangePosition.EndOf((await Store.PutAsync("quiet", 0)).ModifyRevision);
-        await using var pages = ((IRangeHistory)Store.History).WatchRangeAsync(KeyRange.Key("quiet"), began).GetAsyncEnumerator();
+        var startRevision = ChangePosition.EndOf((await Store.PutAsync("quiet", 0)).ModifyRevision);
+        await using var pages = ((IRangeHistory)Store.History).WatchRangeAsync(KeyRange.Key("quiet"), startRevision).GetAsyncEnumerator();
         await Tested.SkipRevisionsAsync(TimeSpan.FromSeconds(2));
         var busy = await OtherStore.PutAsync("busy", 0);
 
@@ -205,14 +205,14 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     }
 
     [Fact]
-    public async Task A_value_of_another_type_tells_the_position_to_go_on_from()
+    public async Task Unreadable_change_reports_the_position_to_resume_from()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await Store.PutAsync("a", "ten");
         await Store.PutAsync("a", 10);
 
-        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, began, 1).WithPatience()))
+        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, startRevision, 1).WithPatience()))
             .ShouldBeOfType<UnreadableChangeException>();
 
         unreadable.Key.ShouldBe("a");

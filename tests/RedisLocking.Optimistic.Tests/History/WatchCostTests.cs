@@ -14,13 +14,13 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     private readonly TcpProxy _network = TcpProxy.Start(fixture.Server.Port);
     private readonly string _prefix = $"store-{Guid.NewGuid():N}"[..14];
     private RedisVersionedStore _writer = null!;
-    private long _began;
+    private long _startRevision;
 
     public async ValueTask InitializeAsync()
     {
         _writer = Open(fixture.Server.ConnectionString);
         await _writer.History.EnableAsync(new HistoryLimits());
-        _began = (await _writer.PutAsync("begin", "")).ModifyRevision;
+        _startRevision = (await _writer.PutAsync("begin", "")).ModifyRevision;
     }
 
     public async ValueTask DisposeAsync()
@@ -32,30 +32,30 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     [Theory]
     [InlineData(1)]
     [InlineData(Many)]
-    public async Task Redis_sends_a_thousand_watches_at_most_twice_what_it_sends_one(int keys)
+    public async Task Thousand_watches_receive_at_most_twice_the_bytes_of_one_watch(int keys)
     {
         const int changes = 200;
-        var one = await BytesAsync([KeyRange.Prefix("key:")]);
-        var many = await BytesAsync([.. Enumerable.Range(0, Many).Select(number => KeyRange.Key(KeyOf(number)))]);
+        var single = await MeasureBytesAsync([KeyRange.Prefix("key:")]);
+        var many = await MeasureBytesAsync([.. Enumerable.Range(0, Many).Select(number => KeyRange.Key(GetKey(number)))]);
 
-        many.ShouldBeLessThanOrEqualTo(2 * one);
+        many.ShouldBeLessThanOrEqualTo(2 * single);
 
         // The same amount of data is also written to a key that isn't watched.
-        one.ShouldBeInRange(changes * Kilobyte.Length, 2 * changes * Kilobyte.Length);
+        single.ShouldBeInRange(changes * Kilobyte.Length, 2 * changes * Kilobyte.Length);
 
-        string KeyOf(int number) => $"key:{number % keys}";
+        string GetKey(int number) => $"key:{number % keys}";
 
-        async Task<long> BytesAsync(KeyRange[] ranges)
+        async Task<long> MeasureBytesAsync(KeyRange[] ranges)
         {
-            var began = (await _writer.PutAsync("begin", "")).ModifyRevision;
+            var startRevision = (await _writer.PutAsync("begin", "")).ModifyRevision;
             await using var store = Open(_network.Endpoint);
             await store.GetAsync<string>("begin");
             var before = _network.BytesToClient;
             var watches = ranges.Select(
-                range => store.WatchAsync<string>(range, began).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask()).ToList();
+                range => store.WatchAsync<string>(range, startRevision).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask()).ToList();
             for (var number = 0; number < changes; number++)
-                await _writer.ChangeAllAsync([EntryChange.Put(KeyOf(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
-            await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(KeyOf(number), ""))]);
+                await _writer.ChangeAllAsync([EntryChange.Put(GetKey(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
+            await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(GetKey(number), ""))]);
 
             (await Task.WhenAll(watches).WithPatience()).Sum().ShouldBe(ranges.Length > keys ? Many * changes : changes);
             return _network.BytesToClient - before;
@@ -65,20 +65,20 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_thousand_watches_begin_with_few_calls_over_a_slow_network(bool continues)
+    public async Task Thousand_watches_start_with_few_calls_on_a_slow_network(bool continues)
     {
         await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", 0))]);
-        var positions = await _writer.ListChangesAsync<int>(KeyRange.All, _began).ToDictionaryAsync(change => change.Key, change => change.Position);
+        var positions = await _writer.ListChangesAsync<int>(KeyRange.All, _startRevision).ToDictionaryAsync(change => change.Key, change => change.Position);
         _network.DelayToServer = _network.DelayToClient = TimeSpan.FromMilliseconds(5);
         await using var store = Open(_network.Endpoint);
         await store.GetAsync<string>("begin");
 
         var watches = positions.Select(
-            one => (continues ? store.WatchAsync<int>(KeyRange.Key(one.Key), one.Value) : store.WatchAsync<int>(KeyRange.Key(one.Key)))
+            pair => (continues ? store.WatchAsync<int>(KeyRange.Key(pair.Key), pair.Value) : store.WatchAsync<int>(KeyRange.Key(pair.Key)))
                 .FirstAsync().AsTask()).ToList();
 
         // Calls of one type are sent in order, so this call completes after all watches have their start position.
-        await ((RedisStoreHistory)store.History).RemoveEndedAsync(new("", _prefix, ""));
+        await ((RedisStoreHistory)store.History).RemoveExpiredAsync(new("", _prefix, ""));
         await _writer.ChangeAllAsync([.. positions.Keys.Select(key => EntryChange.Put(key, 1))]);
 
         (await Task.WhenAll(watches).WithPatience()).ShouldAllBe(change => change.Entry!.Value == 1);
@@ -88,11 +88,11 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     }
 
     [Fact]
-    public async Task Only_a_few_megabytes_are_read_for_a_consumer_that_has_stopped()
+    public async Task Only_a_few_megabytes_are_buffered_for_a_stalled_consumer()
     {
         await using var store = Open(_network.Endpoint);
-        await using var stopped = store.WatchAsync<string>(KeyRange.Key("large"), _began).GetAsyncEnumerator();
-        await using var running = store.WatchAsync<string>(KeyRange.Key("small"), _began).GetAsyncEnumerator();
+        await using var stopped = store.WatchAsync<string>(KeyRange.Key("large"), _startRevision).GetAsyncEnumerator();
+        await using var running = store.WatchAsync<string>(KeyRange.Key("small"), _startRevision).GetAsyncEnumerator();
         await WriteAsync("");
         await Task.WhenAll(stopped.NextAsync(), running.NextAsync());
 
@@ -102,13 +102,13 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
             await running.NextAsync();
         }
 
-        _network.BytesToClient.ShouldBeLessThan(Watch.MostBytes + (3 * StoreLimits.MaxValueBytes));
+        _network.BytesToClient.ShouldBeLessThan(Watch.MaxBytes + (3 * StoreLimits.MaxValueBytes));
 
         async Task WriteAsync(string large) => await _writer.ChangeAllAsync([EntryChange.Put("large", large), EntryChange.Put("small", "")]);
     }
 
     [Fact]
-    public async Task A_watch_at_the_end_of_the_history_neither_waits_for_one_that_catches_up_nor_adds_to_its_reads()
+    public async Task Current_watch_neither_waits_for_nor_adds_to_the_reads_of_a_watch_that_is_catching_up()
     {
         for (var round = 0; round < 20; round++)
             await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", round))]);
@@ -117,7 +117,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         _network.DelayToClient = TimeSpan.FromMilliseconds(20);
         await using var store = Open(_network.Endpoint);
         using var cancel = new CancellationTokenSource();
-        var behind = store.WatchAsync<int>(KeyRange.Key("a"), _began, cancel.Token).FirstAsync().AsTask();
+        var behind = store.WatchAsync<int>(KeyRange.Key("a"), _startRevision, cancel.Token).FirstAsync().AsTask();
 
         await using var current = store.WatchAsync<int>(KeyRange.All, recent).GetAsyncEnumerator();
         await current.NextAsync();
@@ -137,12 +137,12 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     }
 
     [Fact]
-    public async Task Idle_watches_cost_one_call_a_second_together_and_none_after_the_last_has_ended()
+    public async Task Idle_watches_share_one_call_per_second_and_stop_polling_when_the_last_one_is_canceled()
     {
         await using var store = Open(_network.Endpoint);
         using var cancel = new CancellationTokenSource();
         await _writer.PutAsync("a", "");
-        var watches = Enumerable.Range(0, Many).Select(_ => store.WatchAsync<string>(KeyRange.All, _began, cancel.Token).GetAsyncEnumerator()).ToList();
+        var watches = Enumerable.Range(0, Many).Select(_ => store.WatchAsync<string>(KeyRange.All, _startRevision, cancel.Token).GetAsyncEnumerator()).ToList();
         await Task.WhenAll(watches.Select(watch => watch.NextAsync()));
         var idle = Task.WhenAll(watches.Select(watch => watch.MoveNextAsync().AsTask()));
         var before = _network.ScriptCalls;

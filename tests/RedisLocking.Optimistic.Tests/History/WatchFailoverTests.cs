@@ -7,15 +7,15 @@ namespace RedisLocking.Optimistic.Tests.History;
 public sealed class WatchFailoverTests
 {
     [Fact]
-    public async Task A_watch_goes_on_at_the_new_primary_and_sees_each_kept_change_once()
+    public async Task Watch_continues_on_the_new_primary_and_receives_each_surviving_change_once()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var watcher = Open(redis);
         await using var writer = Open(redis);
         await writer.History.EnableAsync(new HistoryLimits());
-        var began = (await writer.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await writer.PutAsync("a", 0)).ModifyRevision;
         (await writer.CountAsync(KeyRange.All)).ShouldBe(1);
-        await using var watch = watcher.WatchAsync<int>(KeyRange.Key("a"), began).GetAsyncEnumerator();
+        await using var watch = watcher.WatchAsync<int>(KeyRange.Key("a"), startRevision).GetAsyncEnumerator();
         await WriteAndWatchAsync(1, 20);
         await redis.Primary.CliAsync("WAIT", "2", "30000");
         var waiting = watch.MoveNextAsync().AsTask();

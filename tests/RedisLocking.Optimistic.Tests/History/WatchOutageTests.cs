@@ -21,10 +21,10 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task Each_change_is_seen_once_and_in_order_while_connections_break()
+    public async Task Watch_receives_each_change_once_and_in_order_while_connections_are_dropped()
     {
-        var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
-        var watch = _watcher.WatchAsync<int>(KeyRange.All, began).Take(200).ToListAsync().AsTask();
+        var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
+        var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).Take(200).ToListAsync().AsTask();
 
         for (var number = 1; number <= 200; number++)
         {
@@ -37,11 +37,11 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_change_without_a_message_is_found_by_the_next_look()
+    public async Task Change_without_a_notification_is_found_by_the_next_poll()
     {
-        var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
         await Server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
-        var watch = _watcher.WatchAsync<int>(KeyRange.All, began).Take(2).ToListAsync().AsTask();
+        var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).Take(2).ToListAsync().AsTask();
 
         await _writer.PutAsync("a", 1);
         await _writer.PutAsync("a", 2);
@@ -50,11 +50,11 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_watch_ends_with_its_store()
+    public async Task Watch_throws_when_its_store_is_disposed()
     {
-        var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
         await _writer.PutAsync("a", 1);
-        await using var watch = _watcher.WatchAsync<int>(KeyRange.All, began).GetAsyncEnumerator();
+        await using var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
         (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
         var waiting = watch.MoveNextAsync().AsTask();
 
@@ -65,11 +65,11 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task A_watch_ends_with_its_store_while_a_read_is_unanswered()
+    public async Task Watch_throws_when_its_store_is_disposed_during_a_pending_read()
     {
-        var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
+        var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
         await _writer.PutAsync("a", 1);
-        await using var watch = _watcher.WatchAsync<int>(KeyRange.All, began).GetAsyncEnumerator();
+        await using var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
         (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
         await Server.CliAsync("CLIENT", "PAUSE", "2000");
         var waiting = watch.MoveNextAsync().AsTask();

@@ -10,7 +10,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     private IDistributedLock Mutex => Tested.Locks.Mutex(Tested.LockName);
 
     [Fact]
-    public async Task Entries_of_a_lease_are_absent_as_soon_as_it_is_released()
+    public async Task Entries_bound_to_a_lease_are_absent_as_soon_as_it_is_released()
     {
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         await Store.Txn().Then(Op.Put("{g}:a", 1, Lifetime.Of(lease)), Op.Put("{g}:b", 1, Lifetime.Of(lease)), Op.Put("{g}:c", 1)).CommitAsync();
@@ -26,12 +26,12 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task Watches_see_the_end_of_a_lease_as_one_revision()
+    public async Task Watches_see_all_entries_of_a_released_lease_deleted_in_one_revision()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         await using var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
-        var began = (await Store.Txn().Then(Op.Put("a", 1, Lifetime.Of(lease)), Op.Put("b", 1, Lifetime.Of(lease))).CommitAsync()).Revision;
-        var watch = OtherStore.WatchAsync<int>(KeyRange.All, began).Take(2).ToListAsync().AsTask();
+        var startRevision = (await Store.Txn().Then(Op.Put("a", 1, Lifetime.Of(lease)), Op.Put("b", 1, Lifetime.Of(lease))).CommitAsync()).Revision;
+        var watch = OtherStore.WatchAsync<int>(KeyRange.All, startRevision).Take(2).ToListAsync().AsTask();
 
         await Tested.Administration.ForceReleaseAsync(Tested.LockName);
 
@@ -39,11 +39,11 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
         changes.Select(change => change.Key).ShouldBe(["a", "b"], ignoreOrder: true);
         changes.ShouldAllBe(change => change.Entry == null);
         changes.Select(change => change.Revision).Distinct().Count().ShouldBe(1);
-        (await Store.ListChangesAsync<int>(KeyRange.All, began).ToListAsync()).ShouldBe(changes);
+        (await Store.ListChangesAsync<int>(KeyRange.All, startRevision).ToListAsync()).ShouldBe(changes);
     }
 
     [Fact]
-    public async Task An_entry_that_was_written_again_does_not_end_with_the_former_lease()
+    public async Task Rewritten_entry_does_not_expire_with_its_previous_lease()
     {
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         await Store.PutAsync("a", 1, Lifetime.Of(lease));
@@ -57,7 +57,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task No_entry_can_end_with_a_lease_that_has_ended()
+    public async Task Put_bound_to_a_released_lease_throws_and_writes_nothing()
     {
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.ReleaseAsync();
@@ -69,7 +69,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task The_lifetime_of_an_ended_lease_matters_only_if_its_put_is_executed()
+    public async Task Released_lease_is_ignored_in_a_branch_that_is_not_executed()
     {
         var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.ReleaseAsync();
@@ -81,7 +81,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task Entries_of_a_detached_lease_outlive_its_process_and_end_with_it()
+    public async Task Entries_bound_to_a_detached_lease_exist_until_it_is_released()
     {
         var handle = await (await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromMinutes(1));
         var detached = Tested.Locks.Attach(handle);
@@ -95,7 +95,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task An_entry_can_end_with_one_of_several_holders()
+    public async Task Entry_can_be_bound_to_one_of_multiple_lock_holders()
     {
         var first = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Store.PutAsync("a", 1, Lifetime.Of(first));
@@ -109,7 +109,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task Entries_of_a_reader_that_is_upgraded_end_with_the_writer()
+    public async Task Entries_bound_to_an_upgraded_read_lease_expire_with_the_write_lease()
     {
         var reader = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Store.PutAsync("a", 1, Lifetime.Of(reader));
@@ -123,7 +123,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     }
 
     [Fact]
-    public async Task Entries_of_a_session_end_with_it_and_so_do_those_of_its_leases()
+    public async Task Entries_bound_to_a_session_or_its_leases_expire_when_it_is_closed()
     {
         Assert.SkipWhen(VendorProfile.Chosen == VendorProfile.EqualTags, "On a server that needs equal hash tags, no entry can end with a session.");
         var session = await Tested.Locks.OpenSessionAsync(TimeSpan.FromMinutes(1));

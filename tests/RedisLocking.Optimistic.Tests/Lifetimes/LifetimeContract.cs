@@ -11,14 +11,14 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     private static readonly Lifetime Long = Lifetime.Of(TimeSpan.FromHours(1));
 
     [Fact]
-    public async Task An_entry_whose_time_is_over_is_absent_for_everything()
+    public async Task Expired_entry_is_absent_for_all_operations()
     {
         var group = Store.Group("g");
         await Store.PutAsync("{g}:a", 0, Long);
         (await Store.CountAsync(KeyRange.All)).ShouldBe(1);
         var version = await group.GetVersionAsync();
-        var ended = await OtherStore.PutAsync("{g}:a", 1, Short);
-        await EndOfAsync("{g}:a");
+        var expired = await OtherStore.PutAsync("{g}:a", 1, Short);
+        await WaitForExpirationAsync("{g}:a");
 
         (await Store.GetAllAsync<int>(["{g}:a", "b"])).ShouldBe([null, null]);
         (await Store.Txn().If(Compare.Absent("{g}:a"), Compare.Value("{g}:a").NotEqual(1)).Then(Op.Get<int>("b")).CommitAsync()).Succeeded.ShouldBeTrue();
@@ -26,16 +26,16 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         (await Store.CountAsync(KeyRange.Group("g"))).ShouldBe(0);
         version.ShouldBeGreaterThan(0);
         (await group.GetVersionAsync()).ShouldBe(0);
-        (await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("{g}:a", 2, ended.Version))).Current.ShouldBeNull();
-        (await Store.PutAsync("{g}:a", 2, Expected.Absent)).Version.ShouldBeGreaterThan(ended.Version);
+        (await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("{g}:a", 2, expired.Version))).Current.ShouldBeNull();
+        (await Store.PutAsync("{g}:a", 2, Expected.Absent)).Version.ShouldBeGreaterThan(expired.Version);
     }
 
     [Fact]
-    public async Task Its_end_is_in_the_history_and_reaches_watches_once_and_in_order()
+    public async Task Expiration_is_recorded_in_the_history_and_reaches_watches_once_and_in_order()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var began = (await Store.PutAsync("other", 0)).ModifyRevision;
-        var watch = OtherStore.WatchAsync<int>(KeyRange.All, began).Take(5).ToListAsync().AsTask();
+        var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
+        var watch = OtherStore.WatchAsync<int>(KeyRange.All, startRevision).Take(5).ToListAsync().AsTask();
         await Store.PutAsync("b", 1, Long);
         var first = await Store.PutAsync("a", 1, Short);
 
@@ -47,7 +47,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         var changes = await watch.WithPatience();
         changes.Select(change => (change.Key, change.Entry?.Value)).ShouldBe([("b", 1), ("a", 1), ("a", null), ("a", 2), ("b", null)]);
         changes.Select(change => change.Revision).ShouldBe(changes.Select(change => change.Revision).Distinct().Order());
-        (await Store.ListChangesAsync<int>(KeyRange.All, began).ToListAsync()).ShouldBe(changes);
+        (await Store.ListChangesAsync<int>(KeyRange.All, startRevision).ToListAsync()).ShouldBe(changes);
         (await Store.GetAsOfAsync<int>("a", changes[2].Revision - 1)).ShouldBe(first);
         (await Store.GetAsOfAsync<int>("a", changes[2].Revision)).ShouldBeNull();
         (await Store.GetAsOfAsync<int>("a", again.ModifyRevision)).ShouldBe(again);
@@ -55,7 +55,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
 
     [Fact]
     [Tier.System]
-    public async Task The_next_call_finds_what_ended_while_nobody_looked()
+    public async Task Next_call_detects_an_entry_that_expired_while_the_store_was_idle()
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var entry = await Store.PutAsync("a", 1, Short);
@@ -70,41 +70,41 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
 
     [Fact]
     [Tier.System]
-    public async Task As_of_a_time_an_entry_is_absent_from_its_end_on_although_it_was_removed_later()
+    public async Task Point_in_time_read_omits_an_entry_from_its_expiration_time_even_if_it_was_removed_later()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var lasting = await Store.PutAsync("b", 1, Long);
+        var longLived = await Store.PutAsync("b", 1, Long);
         var entry = await Store.PutAsync("ended", 1, Short);
         var written = DateTimeOffset.UnixEpoch.AddTicks(entry.ModifyRevision * TimeSpan.TicksPerMicrosecond);
         await Task.Delay(60);
 
         (await OtherStore.GetAsOfAsync<int>("ended", written.AddMilliseconds(20))).ShouldBeNull();
         await Store.PutAsync("ended", 2);
-        (await OtherStore.GetAllAsOfAsync<int>(["ended", "b"], written.AddMilliseconds(20))).ShouldBe([null, lasting]);
+        (await OtherStore.GetAllAsOfAsync<int>(["ended", "b"], written.AddMilliseconds(20))).ShouldBe([null, longLived]);
         (await OtherStore.GetAsOfAsync<int>("ended", written.AddMilliseconds(19))).ShouldBe(entry);
         (await OtherStore.GetAsOfAsync<int>("b", written.AddHours(1))).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_later_put_replaces_the_lifetime()
+    public async Task Later_put_replaces_the_lifetime_of_an_entry()
     {
         await Store.ChangeAllAsync([EntryChange.Put("a", 0), EntryChange.Put("b", 0)]);
         await Store.Txn().Then(Op.Put("a", 1, Short), Op.Put("b", 1, Short), Op.Put("c", 1, Short), Op.Put("d", 1, Short)).CommitAsync();
         await Store.Txn().Then(Op.Put("a", 2), Op.Put("b", 2, Long)).CommitAsync();
         await OtherStore.RunAsync(async tx => tx.Put("c", await tx.GetAsync<int>("a"), Long));
 
-        await EndOfAsync("d");
+        await WaitForExpirationAsync("d");
 
         (await Store.GetAllAsync<int>(["a", "b", "c"])).Select(entry => entry?.Value).ShouldBe([2, 2, 2]);
     }
 
     [Fact]
-    public async Task Lifetimes_out_of_range_are_refused()
+    public async Task Out_of_range_lifetimes_are_rejected()
     {
         Should.Throw<ArgumentOutOfRangeException>(() => Lifetime.Of(TimeSpan.Zero)).Message.ShouldContain("between 1 ms and 3,650 days");
         Should.Throw<ArgumentOutOfRangeException>(() => Lifetime.Of(TimeSpan.MaxValue));
         await Should.ThrowAsync<ArgumentNullException>(async () => await Store.PutAsync("a", 1, (Lifetime)null!));
     }
 
-    private Task EndOfAsync(string key) => Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has expired");
+    private Task WaitForExpirationAsync(string key) => Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has expired");
 }

@@ -36,7 +36,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     }
 
     [Fact]
-    public async Task The_first_release_is_refused_only_while_an_entry_has_a_lifetime()
+    public async Task First_release_is_rejected_only_while_an_entry_has_a_lifetime()
     {
         await _store.PutAsync("a", 1, Lifetime.Of(TimeSpan.FromHours(1)));
         await Should.ThrowAsync<RedisErrorException>(() => FirstRelease.PutAsync(_redis, "a", "2"));
@@ -51,10 +51,10 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
 
     [Fact]
     [Tier.System]
-    public async Task Many_entries_that_end_at_once_are_all_absent_and_each_end_is_seen_once()
+    public async Task Entries_that_expire_together_are_all_absent_and_each_expiration_is_recorded_once()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var began = (await _store.PutAsync("last", 0)).ModifyRevision;
+        var startRevision = (await _store.PutAsync("last", 0)).ModifyRevision;
         string[] keys = [.. Enumerable.Range(0, 350).Select(number => $"{{g}}:{number.ToString(CultureInfo.InvariantCulture)}")];
         await _store.Txn().Then([.. keys.Select(key => Op.Put(key, 1, Short))]).CommitAsync();
         await Task.Delay(60);
@@ -65,24 +65,24 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         (await _store.CountAsync(KeyRange.Group("g"))).ShouldBe(0);
         (await _store.Group("g").GetVersionAsync()).ShouldBe(0);
 
-        var ends = await _store.ListChangesAsync<int>(KeyRange.Group("g"), began).Where(change => change.Entry is null).ToListAsync();
-        ends.Select(change => change.Key).ShouldBe(keys, ignoreOrder: true);
-        ends.Select(change => change.Revision).ShouldBeInOrder();
+        var expirations = await _store.ListChangesAsync<int>(KeyRange.Group("g"), startRevision).Where(change => change.Entry is null).ToListAsync();
+        expirations.Select(change => change.Key).ShouldBe(keys, ignoreOrder: true);
+        expirations.Select(change => change.Revision).ShouldBeInOrder();
     }
 
     [Fact]
-    public async Task A_watch_sees_each_of_many_ends_without_another_call()
+    public async Task Watch_receives_many_expirations_without_any_other_call()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var put = (await _store.Txn().Then([.. Enumerable.Range(0, 350).Select(number => Op.Put($"{number}", 1, Short))]).CommitAsync()).Revision;
 
-        var ends = await _store.WatchAsync<int>(KeyRange.All, put).Take(350).ToListAsync().AsTask().WithPatience();
+        var expirations = await _store.WatchAsync<int>(KeyRange.All, put).Take(350).ToListAsync().AsTask().WithPatience();
 
-        ends.Select(change => change.Key).Distinct().Count().ShouldBe(350);
+        expirations.Select(change => change.Key).Distinct().Count().ShouldBe(350);
     }
 
     [Fact]
-    public async Task An_entry_ends_when_its_lock_is_deleted_in_Redis()
+    public async Task Entry_expires_when_its_lock_is_deleted_in_Redis()
     {
         await using var lease = await _locks.Mutex("worker").AcquireAsync(TimeSpan.Zero).WithPatience();
         await _store.PutAsync("a", 1, Lifetime.Of(lease));
@@ -95,7 +95,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     }
 
     [Fact]
-    public async Task A_reader_whose_process_has_not_heard_of_its_upgrade_still_holds_the_lock()
+    public async Task Reader_still_holds_the_lock_until_its_process_is_notified_of_the_upgrade()
     {
         await using var reader = await _locks.ReadLock("worker").AcquireAsync(TimeSpan.Zero).WithPatience();
         await _store.PutAsync("a", 1, Lifetime.Of(reader));
@@ -113,7 +113,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     }
 
     [Fact]
-    public async Task A_full_server_still_removes_what_has_ended()
+    public async Task Full_server_still_removes_expired_entries()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         await _store.PutAsync("{g}:a", 1, Short);
@@ -130,7 +130,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
 
     [Fact]
     [Tier.System]
-    public async Task What_another_client_put_in_the_place_of_an_entry_stays()
+    public async Task Expiration_does_not_delete_a_key_that_another_client_has_overwritten()
     {
         await _store.PutAsync("a", 1, Short);
         await _store.PutAsync("b", 1, Short);

@@ -8,9 +8,9 @@ namespace RedisLocking.Optimistic.Tests.Lifetimes;
 public sealed class MovingSlotTests
 {
     [Fact]
-    public async Task Calls_go_on_and_what_has_ended_is_removed_after_the_move()
+    public async Task Calls_continue_during_a_slot_migration_and_expired_entries_are_removed_afterward()
     {
-        var cluster = await SharedCluster.StartedAsync();
+        var cluster = await SharedCluster.GetAsync();
         await using var store = new RedisVersionedStore(new RedisStoreOptions
         {
             ConnectionString = cluster.ConnectionString,
@@ -28,11 +28,11 @@ public sealed class MovingSlotTests
         var migration = await cluster.BeginMigrationAsync(slot, to);
 
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
-        var ended = store.GetAsync<int>("ended").AsTask();
+        var expired = store.GetAsync<int>("ended").AsTask();
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await ended.WithPatience()).ShouldBeNull();
+        (await expired.WithPatience()).ShouldBeNull();
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
         (await store.PutAsync("ended", 2, Expected.Absent)).ModifyRevision.ShouldBeGreaterThan(kept.ModifyRevision);
     }

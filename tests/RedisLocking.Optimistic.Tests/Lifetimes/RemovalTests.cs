@@ -39,7 +39,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     [Fact]
-    public async Task A_full_server_refuses_a_put_while_entries_have_a_lifetime()
+    public async Task Full_server_rejects_a_put_while_entries_have_a_lifetime()
     {
         await _store.PutAsync("a", 1, Long);
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
@@ -51,7 +51,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     [Fact]
-    public async Task Other_entries_are_read_and_watched_while_the_server_takes_no_writes()
+    public async Task Other_entries_can_be_read_and_watched_while_the_server_rejects_writes()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var kept = await _store.PutAsync("kept", 1, Long);
@@ -71,12 +71,12 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     [Fact]
-    public async Task Watches_do_not_look_at_all_leases_if_one_did_within_the_last_second()
+    public async Task Watches_skip_the_full_lease_check_if_one_ran_within_the_last_second()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var last = 0L;
         for (var number = 0; number < 40; number++)
-            last = (await _store.PutAsync($"{number}", 1, Lifetime.Of(await LeaseAsync(number)))).ModifyRevision;
+            last = (await _store.PutAsync($"{number}", 1, Lifetime.Of(await AcquireLeaseAsync(number)))).ModifyRevision;
         await _redis.SendAsync("SET", "store:revision:checked", "", "PX", "3600000");
         await _redis.SendAsync("CONFIG", "RESETSTAT");
 
@@ -92,12 +92,12 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     [Fact]
-    public async Task Calls_for_other_keys_remove_the_entries_of_ended_leases()
+    public async Task Calls_for_other_keys_remove_the_entries_of_expired_leases()
     {
         var keys = new List<string>();
         for (var number = 0; number < 35; number++)
         {
-            await _store.PutAsync($"{number}", 1, Lifetime.Of(await LeaseAsync(number)));
+            await _store.PutAsync($"{number}", 1, Lifetime.Of(await AcquireLeaseAsync(number)));
             keys.Add($"store:{{{number}}}");
         }
 
@@ -112,7 +112,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     [Fact]
-    public async Task A_damaged_group_does_not_keep_its_ended_members_and_disturbs_no_others()
+    public async Task Expired_members_of_a_corrupted_group_are_removed_without_affecting_other_entries()
     {
         await _store.PutAsync("{g}:a", 1, Short);
         await _redis.SendAsync("SET", "store:group:{g}", "text");
@@ -126,7 +126,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     }
 
     [Fact]
-    public async Task An_ended_entry_that_a_user_may_not_touch_is_left_to_others()
+    public async Task Expired_entry_that_a_user_cannot_access_is_left_for_other_clients_to_remove()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await using var store = new RedisVersionedStore(new RedisStoreOptions
@@ -147,13 +147,13 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         (await redis.Administrator.SendAsync("EXISTS", "store:{theirs}", "store:revision:ends")).Number.ShouldBe(0);
     }
 
-    private async Task<ILockLease> LeaseAsync(int number) =>
+    private async Task<ILockLease> AcquireLeaseAsync(int number) =>
         await _locks.Mutex(number.ToString(CultureInfo.InvariantCulture), new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
             .AcquireAsync(TimeSpan.Zero).WithPatience();
 
     private async Task<IEnumerable<string>> ReadAsWatchAsync(long after)
     {
-        var query = new ChangeQuery([(KeyRange.All, ReadPlace.At(ChangePosition.EndOf(after)))], Limit: 100) { IsForWatches = true };
+        var query = new ChangeQuery([(KeyRange.All, ReadCursor.At(ChangePosition.EndOf(after)))], Limit: 100) { IsForWatches = true };
         return (await ((RedisStoreHistory)_store.History).ScanAsync(query, CancellationToken.None)).Changes.Select(change => change.Key);
     }
 }

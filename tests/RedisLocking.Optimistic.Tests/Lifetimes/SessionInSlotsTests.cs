@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic.Tests.Lifetimes;
 [Tier.System]
 public sealed class SessionInSlotsTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(30);
     private static readonly string[] Keys = ["node:1", "node:2", "{g}:a", "{g}:b"];
 
     private VendorRedis _redis = null!;
@@ -16,8 +16,8 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
-        _store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _redis.ConnectionString, OperationDeadline = Generous });
-        _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _redis.ConnectionString, OperationDeadline = Generous });
+        _store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _redis.ConnectionString, OperationDeadline = LongDeadline });
+        _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _redis.ConnectionString, OperationDeadline = LongDeadline });
     }
 
     public async ValueTask DisposeAsync()
@@ -30,7 +30,7 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task They_end_when_it_is_closed_or_its_process_has_crashed(bool closes)
+    public async Task Entries_in_all_slots_expire_when_the_session_is_closed_or_its_process_crashes(bool closes)
     {
         var session = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(closes ? 60 : 3));
         await Task.WhenAll(Keys.Select(key => _store.PutAsync(key, 1, Lifetime.Of(session)).AsTask()));
@@ -48,7 +48,7 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_session_is_lost_if_a_shard_has_forgotten_it()
+    public async Task Session_is_lost_if_its_key_is_missing_on_one_shard()
     {
         await using var session = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(60));
         await _store.PutAsync("node:1", 1, Lifetime.Of(session));

@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic.Tests.Listing;
 public sealed class IndexBuildTests
 {
     [Fact]
-    public async Task A_user_without_INFO_lists_entries()
+    public async Task User_without_the_INFO_permission_can_list_entries()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", "-info"]);
@@ -23,9 +23,9 @@ public sealed class IndexBuildTests
     [Tier.System]
     [InlineData("redis-cloud-sharded")]
     [InlineData("elasticache-serverless")]
-    public async Task The_index_of_a_slot_has_all_entries_of_that_slot_and_no_others(string profile)
+    public async Task Index_of_a_slot_contains_exactly_the_entries_of_that_slot(string profile)
     {
-        await using var redis = await VendorRedis.StartAsync(VendorProfile.All.Single(one => one.Name == profile));
+        await using var redis = await VendorRedis.StartAsync(VendorProfile.All.Single(candidate => candidate.Name == profile));
         await using var store = Open(redis.ConnectionString);
         await FillAsync(store, "a", 300);
         await FillAsync(store, "b", 20);
@@ -37,22 +37,22 @@ public sealed class IndexBuildTests
     [Theory]
     [InlineData("-scan")]
     [InlineData("-hget")]
-    public async Task A_refused_command_fails_the_listing_and_leaves_no_incomplete_index(string rule)
+    public async Task Denied_command_fails_the_listing_without_leaving_an_incomplete_index(string rule)
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await using var store = Open(redis.Server.ConnectionString);
         await store.PutAsync("order:1", 1);
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", rule]);
 
-        var refused = await Should.ThrowAsync<StoreUnavailableException>(async () => await store.CountAsync(KeyRange.All));
+        var exception = await Should.ThrowAsync<StoreUnavailableException>(async () => await store.CountAsync(KeyRange.All));
 
-        refused.Message.ShouldContain("lacks a permission");
+        exception.Message.ShouldContain("lacks a permission");
         await redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
         (await store.CountAsync(KeyRange.All)).ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_build_begins_again_on_a_server_that_lacks_one_of_its_steps()
+    public async Task Index_build_restarts_on_a_server_that_is_missing_one_of_its_steps()
     {
         // Before the third step, simulate the promotion of a replica that has only the first step.
         const string Reads = "local found, steps_done";

@@ -30,7 +30,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     }
 
     [Fact]
-    public async Task A_store_that_is_never_listed_has_no_index()
+    public async Task Store_that_is_never_listed_has_no_index()
     {
         await _store.PutAsync("a", 1);
         await _store.DeleteAsync("a");
@@ -39,7 +39,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     }
 
     [Fact]
-    public async Task The_first_listings_of_many_groups_share_one_scan()
+    public async Task Concurrent_first_listings_of_many_groups_share_one_scan()
     {
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 1000).Select(number => EntryChange.Put($"{{{number % 20}}}:{number}", 0))]);
         await _redis.SendAsync("CONFIG", "RESETSTAT");
@@ -53,7 +53,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     }
 
     [Fact]
-    public async Task What_the_first_release_writes_before_and_after_a_listing_is_listed()
+    public async Task Entries_that_the_first_release_writes_before_and_after_a_listing_are_listed()
     {
         await FirstRelease.PutAsync(_redis, "a", "1");
         (await KeysAsync()).ShouldBe(["a"]);
@@ -68,7 +68,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(5)]
-    public async Task What_the_first_release_writes_while_the_index_is_built_is_listed(int beforeStep)
+    public async Task Entries_that_the_first_release_writes_during_an_index_build_are_listed(int beforeStep)
     {
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 1000).Select(number => EntryChange.Put("n" + number.ToString(CultureInfo.InvariantCulture), 0))]);
         var steps = 0;
@@ -88,7 +88,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     }
 
     [Fact]
-    public async Task An_index_that_a_process_left_half_built_is_completed()
+    public async Task Partially_built_index_is_completed()
     {
         var entry = await _store.PutAsync("a", 1);
         await _redis.SendAsync("SET", "store:revision", $"00{entry.Version}");
@@ -102,7 +102,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     [Theory]
     [InlineData("DEL", Index)]
     [InlineData("DEL", "store:revision")]
-    public async Task An_index_that_was_removed_is_built_again(params string[] command)
+    public async Task Deleted_index_is_rebuilt(params string[] command)
     {
         await _store.PutAsync("a", 1);
         await KeysAsync();
@@ -113,7 +113,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     }
 
     [Fact]
-    public async Task An_entry_that_was_deleted_with_another_client_is_neither_listed_nor_counted()
+    public async Task Entry_deleted_by_another_client_is_neither_listed_nor_counted()
     {
         await _store.PutAsync("a", 1);
         await _store.PutAsync("{g}b", 1);
@@ -127,7 +127,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     }
 
     [Fact]
-    public async Task A_page_of_large_values_ends_early()
+    public async Task Page_of_large_values_contains_fewer_entries()
     {
         foreach (var key in (string[])["a", "b", "c"])
             await _store.PutAsync(key, new string('x', 600_000));

@@ -9,7 +9,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task The_entries_of_a_prefix_are_listed_with_their_versions_in_the_order_of_their_keys()
+    public async Task Entries_with_a_prefix_are_listed_with_their_versions_in_key_order()
     {
         await Store.PutAsync("order:2", 2);
         var first = await Store.PutAsync("order:1", 1);
@@ -26,7 +26,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     }
 
     [Fact]
-    public async Task Pages_go_through_all_entries_once()
+    public async Task Paging_returns_each_entry_once()
     {
         await Store.ChangeAllAsync([.. Enumerable.Range(0, 250).Select(number => EntryChange.Put(Key(number), number))]);
 
@@ -41,7 +41,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     }
 
     [Fact]
-    public async Task What_is_created_and_deleted_after_a_listing_is_in_the_next_one()
+    public async Task Listing_reflects_entries_created_and_deleted_since_the_previous_listing()
     {
         await Store.PutAsync("a", 1);
         (await Store.CountAsync(KeyRange.All)).ShouldBe(1);
@@ -55,7 +55,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     }
 
     [Fact]
-    public async Task The_members_of_a_group_are_listed_wherever_their_keys_have_its_name()
+    public async Task Group_listing_includes_members_with_the_hash_tag_at_any_position()
     {
         string[] members = ["a{order:42}", "{order:42}", "{order:42}:line:1", "{order:42}{other}"];
         foreach (var key in members)
@@ -71,7 +71,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     }
 
     [Fact]
-    public async Task Any_key_is_listed_as_it_is_in_the_order_of_its_bytes()
+    public async Task Keys_with_special_characters_are_listed_unchanged_in_byte_order()
     {
         string[] keys = ["%25", "a%7Bb", "a{b", "a}b", "{}", "{}{g}", "}{", "\0", "*", "[a]", "\\", "é", "\uFFFD", "😀", "a\n"];
         await Store.ChangeAllAsync([.. keys.Select(key => EntryChange.Put(key, key))]);
@@ -83,7 +83,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     }
 
     [Fact]
-    public async Task An_empty_range_has_no_entries()
+    public async Task Empty_range_has_no_entries()
     {
         var page = await Store.ListAsync<int>(KeyRange.Prefix("none"));
 
@@ -92,7 +92,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     }
 
     [Fact]
-    public async Task A_page_that_cannot_be_is_refused()
+    public async Task Invalid_listing_arguments_are_rejected()
     {
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.ListAsync<int>(KeyRange.All, limit: 0));
         await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.ListAsync<int>(KeyRange.All, limit: 1001));

@@ -8,7 +8,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task Numbers_begin_with_1_and_follow_one_another_over_all_processes()
+    public async Task Sequence_starts_at_1_and_is_consecutive_across_stores()
     {
         var sequence = Store.Sequence("invoice");
         var other = OtherStore.Sequence("invoice");
@@ -22,7 +22,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_sequence_is_set_and_moved_back()
+    public async Task Sequence_can_be_set_and_adjusted_in_both_directions()
     {
         var sequence = Store.Sequence("invoice");
         await sequence.SetAsync(100);
@@ -33,7 +33,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_sequence_that_is_exhausted_says_what_is_left()
+    public async Task Exhausted_sequence_reports_the_remaining_count()
     {
         var sequence = Store.Sequence("seat", SequenceOptions.Range(10, 14));
         await sequence.NextAsync(3);
@@ -48,7 +48,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_cycling_sequence_comes_round()
+    public async Task Cycling_sequence_wraps_around()
     {
         var sequence = Store.Sequence("slot", SequenceOptions.Range(1, 5, cycle: true));
         await sequence.NextAsync(3);
@@ -61,7 +61,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task What_is_outside_of_the_range_is_refused_and_changes_nothing()
+    public async Task Out_of_range_sequence_operations_are_rejected_and_change_nothing()
     {
         var sequence = Store.Sequence("seat", SequenceOptions.Range(10, 14));
         await sequence.NextAsync(2);
@@ -81,13 +81,13 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task Many_that_take_numbers_at_once_get_each_once()
+    public async Task Concurrent_callers_receive_unique_sequence_numbers()
     {
         var blocks = Store.Sequence("invoice").InBlocksOf(50);
         var otherBlocks = OtherStore.Sequence("invoice").InBlocksOf(7);
         ISequence[] sequences = [Store.Sequence("invoice"), blocks, otherBlocks, blocks, otherBlocks];
 
-        var taken = (await Task.WhenAll(sequences.Select(sequence => Task.Run(() => TakeAsync(sequence)))).WithPatience()).SelectMany(one => one).ToList();
+        var taken = (await Task.WhenAll(sequences.Select(sequence => Task.Run(() => TakeAsync(sequence)))).WithPatience()).SelectMany(batch => batch).ToList();
 
         taken.Count.ShouldBe(taken.Distinct().Count());
         taken.Max().ShouldBeLessThan(taken.Count + 57 + 1);
@@ -102,7 +102,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_block_is_given_out_without_the_store_and_ends_with_the_range()
+    public async Task Block_issues_numbers_locally_until_the_range_is_exhausted()
     {
         var blocks = Store.Sequence("seat", SequenceOptions.Range(1, 25)).InBlocksOf(10);
         (await blocks.NextAsync()).First.ShouldBe(1);
@@ -117,7 +117,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_block_ends_when_its_sequence_is_set()
+    public async Task Block_is_discarded_when_its_sequence_is_set_or_adjusted()
     {
         var blocks = Store.Sequence("invoice").InBlocksOf(10);
         await blocks.NextAsync();
@@ -130,10 +130,10 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Theory]
     [InlineData(1)]
     [InlineData(1_000_001)]
-    public void A_block_of_another_size_is_refused(int size) => Should.Throw<ArgumentOutOfRangeException>(() => Store.Sequence("invoice").InBlocksOf(size));
+    public void Out_of_range_block_size_is_rejected(int size) => Should.Throw<ArgumentOutOfRangeException>(() => Store.Sequence("invoice").InBlocksOf(size));
 
     [Fact]
-    public async Task Unused_numbers_come_back_unless_a_later_one_was_taken()
+    public async Task Unused_numbers_can_be_returned_unless_a_later_number_was_issued()
     {
         var sequence = Store.Sequence("invoice");
         var other = OtherStore.Sequence("invoice");
@@ -150,7 +150,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task The_last_numbers_of_a_range_come_back_too()
+    public async Task Last_numbers_of_a_range_can_be_returned()
     {
         var sequence = Store.Sequence("seat", SequenceOptions.Range(1, 5));
         await sequence.NextAsync(3);
@@ -161,7 +161,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Theory]
     [InlineData(-3, 4)]
     [InlineData(0, 1)]
-    public async Task Numbers_that_are_outside_of_the_range_do_not_come_back(long first, int count)
+    public async Task Numbers_outside_the_range_cannot_be_returned(long first, int count)
     {
         var sequence = Store.Sequence("invoice");
 
@@ -172,7 +172,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
 
     // The next number of a cycling sequence doesn't indicate how many cycles have passed.
     [Fact]
-    public async Task Numbers_of_a_cycling_sequence_do_not_come_back()
+    public async Task Numbers_of_a_cycling_sequence_cannot_be_returned()
     {
         var range = SequenceOptions.Range(1, 3, cycle: true);
         var sequence = Store.Sequence("slot", range);
@@ -191,7 +191,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task Numbers_of_a_block_come_back_to_it()
+    public async Task Numbers_can_be_returned_to_their_block()
     {
         var blocks = Store.Sequence("invoice").InBlocksOf(10);
         var first = await blocks.NextAsync();
@@ -208,7 +208,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_number_of_the_stored_range_is_set_without_naming_the_range()
+    public async Task SetAsync_uses_the_stored_range_when_the_caller_specifies_none()
     {
         var sequence = Store.Sequence("digit");
         await sequence.SetRangeAsync(SequenceOptions.Range(0, 9));
@@ -221,7 +221,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
-    public async Task A_sequence_knows_its_range_and_a_caller_who_names_another_is_told()
+    public async Task Sequence_uses_its_stored_range_and_rejects_a_caller_that_specifies_another()
     {
         var mine = SequenceOptions.Range(1, 3);
         var other = OtherStore.Sequence("slot");

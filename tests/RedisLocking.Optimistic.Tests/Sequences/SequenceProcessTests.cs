@@ -10,17 +10,17 @@ public sealed class SequenceProcessTests
 {
     private const int Processes = 8;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ProcessTimeout = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public async Task Eight_processes_get_each_number_once()
+    public async Task Eight_processes_receive_unique_sequence_numbers()
     {
         await using var server = await RedisServer.StartAsync();
         var each = LongRun.Numbers / Processes;
 
         var taken = await Task.WhenAll(Enumerable.Range(0, Processes).Select(process => TakeAsync(server, each, block: process % 2 == 0 ? 0 : 100)));
 
-        var numbers = taken.SelectMany(one => one).Order().ToList();
+        var numbers = taken.SelectMany(processNumbers => processNumbers).Order().ToList();
         numbers.Count.ShouldBe(each * Processes);
         numbers.Zip(numbers.Skip(1)).Count(pair => pair.First == pair.Second).ShouldBe(0);
         numbers[0].ShouldBe(1);
@@ -31,14 +31,14 @@ public sealed class SequenceProcessTests
     {
         string[] command =
         [
-            typeof(NumberTaker).Assembly.Location, "numbers", server.ConnectionString, count.ToString(CultureInfo.InvariantCulture),
+            typeof(SequenceWorker).Assembly.Location, "numbers", server.ConnectionString, count.ToString(CultureInfo.InvariantCulture),
             block.ToString(CultureInfo.InvariantCulture),
         ];
         using var process = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true })!;
         try
         {
             var numbers = new List<long>(count);
-            while (await process.StandardOutput.ReadLineAsync().WaitAsync(Patience) is { } line)
+            while (await process.StandardOutput.ReadLineAsync().WaitAsync(ProcessTimeout) is { } line)
             {
                 if (line.Split(' ') is not [var firstText, var lastText])
                     throw new InvalidOperationException(line);
@@ -49,7 +49,7 @@ public sealed class SequenceProcessTests
                     numbers.Add(number);
             }
 
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(ProcessTimeout);
             process.ExitCode.ShouldBe(0);
             return numbers;
         }

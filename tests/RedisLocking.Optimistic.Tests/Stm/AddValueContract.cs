@@ -10,7 +10,7 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
     private const string Key = "value";
 
     [Fact]
-    public Task By_a_transaction() => AddTogetherAsync(async (store, amount) =>
+    public Task Concurrent_additions_with_conditional_transactions_lose_no_update() => AddTogetherAsync(async (store, amount) =>
     {
         TransactionResult result;
         do
@@ -22,11 +22,11 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
     });
 
     [Fact]
-    public Task By_memory_that_is_transactional() =>
+    public Task Concurrent_additions_with_RunAsync_lose_no_update() =>
         AddTogetherAsync((store, amount) => store.RunAsync(async tx => tx.Put(Key, await tx.GetAsync<int>(Key) + amount)));
 
     [Fact]
-    public Task By_versioned_values() => AddTogetherAsync(async (store, amount) =>
+    public Task Concurrent_additions_with_versioned_puts_lose_no_update() => AddTogetherAsync(async (store, amount) =>
     {
         while (true)
         {
@@ -44,12 +44,12 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
     });
 
     [Fact]
-    public async Task Without_versions_one_of_two_is_lost()
+    public async Task Concurrent_additions_without_versions_lose_an_update()
     {
         await Store.PutAsync(Key, 10);
-        var one = (await Store.GetAsync<int>(Key))!.Value;
+        var first = (await Store.GetAsync<int>(Key))!.Value;
         var other = (await OtherStore.GetAsync<int>(Key))!.Value;
-        await Store.PutAsync(Key, one + 5);
+        await Store.PutAsync(Key, first + 5);
         await OtherStore.PutAsync(Key, other - 3);
 
         (await Store.GetAsync<int>(Key))!.Value.ShouldBe(7);

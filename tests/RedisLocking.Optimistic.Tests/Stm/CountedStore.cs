@@ -5,11 +5,11 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 /// <summary>Wraps a store to count requests and failed transactions, and to delay replies.</summary>
 internal sealed class CountedStore(IVersionedStore store) : IVersionedStore
 {
-    private int _asked, _refused;
+    private int _requests, _conflicts;
 
-    public int Asked => _asked;
+    public int Requests => _requests;
 
-    public int Refused => _refused;
+    public int Conflicts => _conflicts;
 
     /// <summary>Gets or sets a task that must complete before a reply is returned.</summary>
     public Task Gate { get; set; } = Task.CompletedTask;
@@ -20,10 +20,10 @@ internal sealed class CountedStore(IVersionedStore store) : IVersionedStore
 
     public async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
     {
-        Interlocked.Increment(ref _asked);
+        Interlocked.Increment(ref _requests);
         var reply = await store.ExecuteAsync(request, cancellationToken);
         if (!reply.Succeeded)
-            Interlocked.Increment(ref _refused);
+            Interlocked.Increment(ref _conflicts);
         await Gate;
         await Task.Yield();
         return reply;

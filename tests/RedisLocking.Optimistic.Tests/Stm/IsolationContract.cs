@@ -12,7 +12,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task An_update_is_lost(StmIsolation level, bool allowed)
+    public async Task Lost_update_occurs_only_under_ReadCommitted(StmIsolation level, bool allowed)
     {
         await Store.PutAsync("a", 1);
         await RunAsync(level, () => OtherStore.PutAsync("a", 10).AsTask(), async (tx, interfere) =>
@@ -30,7 +30,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, true)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task A_body_sees_entries_of_two_revisions(StmIsolation level, bool allowed)
+    public async Task Transaction_body_sees_mixed_revisions_only_below_Serializable(StmIsolation level, bool allowed)
     {
         await SetBothAsync(1);
         var seen = new List<(int A, int B)>();
@@ -49,7 +49,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Entries_of_two_revisions_are_returned_by_who_only_reads(StmIsolation level, bool allowed)
+    public async Task Read_only_transaction_returns_mixed_revisions_only_under_ReadCommitted(StmIsolation level, bool allowed)
     {
         await SetBothAsync(1);
         var both = (A: 0, B: 0);
@@ -68,7 +68,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task An_entry_is_read_twice_with_two_values(StmIsolation level, bool allowed)
+    public async Task Nonrepeatable_read_occurs_only_under_ReadCommitted(StmIsolation level, bool allowed)
     {
         await Store.PutAsync("a", 1);
         var differed = false;
@@ -88,7 +88,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Two_writes_are_skewed(StmIsolation level, bool allowed)
+    public async Task Write_skew_occurs_only_under_ReadCommitted(StmIsolation level, bool allowed)
     {
         await SetBothAsync(1);
         await RunAsync(
@@ -99,13 +99,13 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
         var onCall = (await Store.GetAllAsync<int>(["a", "b"])).Sum(entry => entry!.Value);
         onCall.ShouldBe(allowed ? 0 : 1);
 
-        static async Task LeaveAsync(StmTransaction tx, string who, Func<Task> interfere)
+        static async Task LeaveAsync(StmTransaction tx, string doctor, Func<Task> interfere)
         {
             var a = await tx.GetAsync<int>("a");
             var b = await tx.GetAsync<int>("b");
             await interfere();
             if (a + b == 2)
-                tx.Put(who, 0);
+                tx.Put(doctor, 0);
         }
     }
 
@@ -114,7 +114,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, true)]
     [InlineData(StmIsolation.RepeatableReads, true)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task A_write_that_was_not_read_is_overwritten_unseen(StmIsolation level, bool allowed)
+    public async Task Blind_write_conflicts_only_under_SerializableSnapshot(StmIsolation level, bool allowed)
     {
         await SetBothAsync(1);
         var attempts = 0;
@@ -134,7 +134,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable)]
     [InlineData(StmIsolation.RepeatableReads)]
     [InlineData(StmIsolation.ReadCommitted)]
-    public async Task What_is_not_committed_is_seen_by_nobody(StmIsolation level)
+    public async Task Uncommitted_writes_are_not_visible_at_any_isolation_level(StmIsolation level)
     {
         await Store.PutAsync("a", 1);
         await Store.RunAsync(

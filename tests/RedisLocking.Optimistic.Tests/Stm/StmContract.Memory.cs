@@ -8,7 +8,7 @@ public abstract partial class StmContract<TFixture>
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task What_others_wrote_since_the_last_body_is_what_counts()
+    public async Task Transaction_body_uses_the_latest_value_when_its_cached_entry_is_stale()
     {
         await AddAsync("a");
         await OtherStore.PutAsync("a", 10);
@@ -18,7 +18,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_body_that_only_reads_returns_what_others_wrote()
+    public async Task Read_only_body_returns_the_latest_value_when_its_cached_entry_is_stale()
     {
         await AddAsync("a");
         await OtherStore.PutAsync("a", 10);
@@ -27,7 +27,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task What_is_thrown_over_a_value_that_is_gone_is_not_thrown()
+    public async Task Exception_caused_by_a_stale_cached_entry_is_not_propagated()
     {
         await AddAsync("a");
         await OtherStore.PutAsync("a", 10);
@@ -36,7 +36,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task What_is_thrown_over_a_value_that_is_there_is_thrown()
+    public async Task Exception_caused_by_a_current_cached_entry_is_propagated()
     {
         await AddAsync("a");
 
@@ -44,7 +44,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_value_that_is_gone_costs_no_attempt()
+    public async Task Stale_cached_entry_does_not_consume_an_attempt()
     {
         await AddAsync("a");
         await OtherStore.PutAsync("a", 10);
@@ -57,7 +57,7 @@ public abstract partial class StmContract<TFixture>
     [Theory]
     [InlineData(StmIsolation.SerializableSnapshot)]
     [InlineData(StmIsolation.Serializable)]
-    public async Task What_is_remembered_of_two_revisions_is_not_seen_together(StmIsolation isolation)
+    public async Task Cached_entries_from_different_revisions_are_not_seen_together(StmIsolation isolation)
     {
         await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
         await ReadAndMarkAsync("a");
@@ -76,7 +76,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_body_in_whose_way_is_itself_never_converges_and_ends()
+    public async Task Transaction_body_that_conflicts_with_itself_fails_after_MaxAttempts()
     {
         var conflict = await Should.ThrowAsync<StmConflictException>(Store.RunAsync(
             async tx =>
@@ -92,7 +92,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task An_entry_that_was_deleted_since_the_last_body_begins_anew()
+    public async Task Cached_entry_that_was_deleted_is_treated_as_missing()
     {
         await AddAsync("a");
         await OtherStore.DeleteAsync("a");
@@ -101,7 +101,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task Many_bodies_of_one_store_that_add_to_one_entry_lose_nothing()
+    public async Task Concurrent_increments_of_one_entry_through_one_store_lose_no_update()
     {
         const int workers = 50;
         await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(() => AddAsync("a")))).WithPatience();

@@ -7,7 +7,7 @@ public abstract partial class StmContract<TFixture>
     private string Sequence => Tested.LockName.Value;
 
     [Fact]
-    public async Task A_body_uses_a_number_as_a_key_and_leaves_no_gap_when_it_fails()
+    public async Task Failed_transaction_body_leaves_no_gap_in_a_sequence()
     {
         await Should.ThrowAsync<InvalidDataException>(() => Store.RunAsync(async tx =>
         {
@@ -26,7 +26,7 @@ public abstract partial class StmContract<TFixture>
     [InlineData(StmIsolation.Serializable)]
     [InlineData(StmIsolation.RepeatableReads)]
     [InlineData(StmIsolation.ReadCommitted)]
-    public async Task Bodies_that_take_numbers_at_once_get_each_once_at_every_level(StmIsolation isolation)
+    public async Task Concurrent_transaction_bodies_receive_unique_numbers_at_every_isolation_level(StmIsolation isolation)
     {
         var options = new StmOptions { Isolation = isolation, MaxAttempts = 10_000 };
 
@@ -43,7 +43,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_body_is_told_that_the_numbers_are_exhausted()
+    public async Task Transaction_body_throws_when_the_sequence_is_exhausted()
     {
         await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 4));
         await AddAsync(Store);
@@ -53,7 +53,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_range_that_others_have_changed_applies_to_the_next_body()
+    public async Task Range_changed_by_another_store_applies_to_the_next_transaction_body()
     {
         await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 4));
         await AddAsync(Store);
@@ -69,7 +69,7 @@ public abstract partial class StmContract<TFixture>
     [InlineData(StmIsolation.SerializableSnapshot, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, false)]
-    public async Task A_body_runs_again_if_the_range_changes_while_it_takes_numbers(StmIsolation isolation, bool readsMore)
+    public async Task Transaction_body_is_retried_if_the_sequence_range_changes(StmIsolation isolation, bool readsMore)
     {
         await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
         await Store.Sequence(Sequence).SetAsync(2);
@@ -94,7 +94,7 @@ public abstract partial class StmContract<TFixture>
 
     // In this case, the store returns the new range in the reply that reports the other changes.
     [Fact]
-    public async Task A_body_runs_again_if_the_range_changes_together_with_an_entry_that_only_the_attempt_before_has_read()
+    public async Task Transaction_body_is_retried_if_the_range_changes_with_an_entry_that_only_the_previous_attempt_read()
     {
         await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
         await Store.Sequence(Sequence).SetAsync(2);
@@ -119,7 +119,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_body_gets_the_range_that_it_names_and_not_that_of_the_body_before()
+    public async Task Transaction_body_uses_its_own_sequence_range_instead_of_the_previous_one()
     {
         (await TakeAsync(SequenceOptions.Range(1, 4))).ShouldBe([1, 2, 3]);
         (await TakeAsync(SequenceOptions.Range(1, 1000))).ShouldBe([4, 5, 6]);

@@ -10,7 +10,7 @@ public abstract partial class StmContract<TFixture>
     [InlineData(StmIsolation.Serializable)]
     [InlineData(StmIsolation.RepeatableReads)]
     [InlineData(StmIsolation.ReadCommitted)]
-    public async Task A_value_from_outside_of_the_body_overwrites_no_later_one(StmIsolation isolation)
+    public async Task Stale_value_from_outside_the_transaction_body_cannot_overwrite_a_newer_value(StmIsolation isolation)
     {
         await Store.PutAsync("account", new Account { Balance = 10 });
         var stale = (await Store.GetAsync<Account>("account"))!.Value;
@@ -36,7 +36,7 @@ public abstract partial class StmContract<TFixture>
     [InlineData(StmIsolation.Serializable)]
     [InlineData(StmIsolation.RepeatableReads)]
     [InlineData(StmIsolation.ReadCommitted)]
-    public async Task A_value_that_the_body_has_read_is_read_again_when_somebody_else_changes_it(StmIsolation isolation)
+    public async Task Transaction_body_is_retried_when_another_caller_changes_a_versioned_value_that_it_read(StmIsolation isolation)
     {
         await Store.PutAsync("account", new Account { Balance = 10 });
         var attempts = 0;
@@ -56,7 +56,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task A_value_that_was_written_carries_the_new_version()
+    public async Task Value_written_by_a_transaction_body_receives_the_new_version()
     {
         var account = new Account { Balance = 1 };
         await Put();
@@ -76,7 +76,7 @@ public abstract partial class StmContract<TFixture>
     }
 
     [Fact]
-    public async Task What_a_body_has_put_and_reads_again_can_be_put_again()
+    public async Task Transaction_body_can_read_and_write_a_versioned_value_repeatedly()
     {
         await Store.PutAsync("account", new Account { Balance = 1 });
         await Store.PutAsync("other", new Account { Balance = 1 });

@@ -8,7 +8,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task What_a_body_puts_is_written_in_one_step_when_it_is_through()
+    public async Task Writes_of_a_transaction_body_are_committed_atomically_when_it_completes()
     {
         await Store.PutAsync("a", 1);
 
@@ -27,7 +27,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task A_body_sees_its_own_writes() => await Store.RunAsync(async tx =>
+    public async Task Transaction_body_reads_its_own_writes() => await Store.RunAsync(async tx =>
     {
         (await tx.GetAsync<int>("a")).ShouldBe(0);
         tx.Put("a", 5);
@@ -38,7 +38,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     });
 
     [Fact]
-    public async Task A_body_is_run_again_with_what_others_wrote_meanwhile()
+    public async Task Transaction_body_is_retried_with_concurrent_changes()
     {
         await Store.PutAsync("a", 1);
         var attempts = 0;
@@ -56,7 +56,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task An_entry_that_is_created_or_deleted_meanwhile_is_a_change_too()
+    public async Task Concurrent_creation_or_deletion_of_an_entry_causes_a_retry()
     {
         var attempts = 0;
         await Store.RunAsync(async tx =>
@@ -74,7 +74,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task A_body_that_throws_writes_nothing()
+    public async Task Transaction_body_that_throws_writes_nothing()
     {
         await Should.ThrowAsync<FormatException>(Store.RunAsync(tx =>
         {
@@ -86,7 +86,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task A_body_that_never_converges_ends_with_the_hottest_key()
+    public async Task Transaction_body_that_always_conflicts_fails_with_the_most_contended_key()
     {
         var attempts = 0;
         var options = new StmOptions { MaxAttempts = 6, MaxPause = TimeSpan.FromMilliseconds(1) };
@@ -110,7 +110,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task A_body_that_catches_what_stops_it_is_run_again_all_the_same()
+    public async Task Transaction_body_is_retried_even_if_it_catches_the_restart_exception()
     {
         await Store.PutAsync("a", 1);
         await Store.PutAsync("b", 1);
@@ -137,7 +137,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task Cancellation_ends_the_attempts()
+    public async Task Cancellation_stops_the_transaction_attempts()
     {
         using var cancel = new CancellationTokenSource();
         await Should.ThrowAsync<OperationCanceledException>(Store.RunAsync(
@@ -154,7 +154,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     }
 
     [Fact]
-    public async Task A_transaction_that_is_over_is_of_no_use()
+    public async Task Completed_transaction_cannot_be_used()
     {
         StmTransaction? kept = null;
         await Store.RunAsync(tx =>
@@ -170,12 +170,12 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     [Theory]
     [InlineData(0)]
     [InlineData(10_001)]
-    public async Task Bounds_outside_of_their_range_are_refused(int attempts) =>
+    public async Task Out_of_range_MaxAttempts_is_rejected(int attempts) =>
         (await Should.ThrowAsync<ArgumentException>(() => Store.RunAsync(_ => Task.CompletedTask, new StmOptions { MaxAttempts = attempts })))
             .Message.ShouldContain("between 1 and 10,000");
 
     [Fact]
-    public async Task Many_bodies_that_read_and_write_the_same_entries_lose_nothing()
+    public async Task Concurrent_transaction_bodies_on_the_same_entries_lose_no_update()
     {
         const int workers = 8, rounds = 20;
         await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(async () =>

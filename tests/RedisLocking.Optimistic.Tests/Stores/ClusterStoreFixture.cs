@@ -10,7 +10,7 @@ public sealed class ClusterStoreFixture : StoreFixture
 
     public override Type StoreType => typeof(RedisVersionedStore);
 
-    public override async ValueTask InitializeAsync() => _connectionString = (await SharedCluster.StartedAsync()).ConnectionString;
+    public override async ValueTask InitializeAsync() => _connectionString = (await SharedCluster.GetAsync()).ConnectionString;
 
     public override TestedStore Create()
     {

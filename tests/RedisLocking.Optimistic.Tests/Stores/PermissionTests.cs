@@ -14,7 +14,7 @@ public sealed class PermissionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
 
     [Fact]
-    public async Task Everything_works_with_the_permissions_of_the_row()
+    public async Task Store_operations_work_with_the_documented_permissions()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var store = Open();
@@ -29,7 +29,7 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Listing_works_with_the_permissions_of_its_row()
+    public async Task Listing_works_with_the_documented_permissions()
     {
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("listing versioned values")]);
         await using var store = Open();
@@ -43,7 +43,7 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lifetimes_work_with_the_permissions_of_their_row_and_without_them_write_nothing()
+    public async Task Lifetimes_work_with_the_documented_permissions_and_write_nothing_without_them()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var store = Open();
@@ -63,12 +63,12 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_history_works_with_the_permissions_of_its_row()
+    public async Task History_works_with_the_documented_permissions()
     {
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("history of versioned values")]);
         await using var store = Open();
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = 2, MaxAge = TimeSpan.FromHours(1), MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
-        var began = await store.PutAsync("quiet", 0);
+        var initial = await store.PutAsync("quiet", 0);
         for (var value = 1; value < 5; value++)
             await store.PutAsync("settings", value);
         await store.DeleteAsync("settings");
@@ -78,30 +78,30 @@ public sealed class PermissionTests : IAsyncLifetime
         await store.PutAsync("settings", 5);
         await store.PutAsync("quiet", 1);
 
-        (await store.WatchAsync<int>(KeyRange.Key("quiet"), began.ModifyRevision).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
+        (await store.WatchAsync<int>(KeyRange.Key("quiet"), initial.ModifyRevision).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
         (await store.GetAsOfAsync<int>("settings", DateTimeOffset.MaxValue.AddDays(-1))).ShouldNotBeNull();
-        await store.History.CompactAsync(began.ModifyRevision);
+        await store.History.CompactAsync(initial.ModifyRevision);
         await store.History.DisableAsync();
 
         (await _redis.RefusedAsync("store:")).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_writer_without_the_permissions_of_the_history_leaves_no_trace_of_a_refused_change()
+    public async Task Writer_without_history_permissions_leaves_no_partial_change()
     {
         await using var administrator = Open();
         await administrator.History.EnableAsync(new HistoryLimits { MaxVersions = 1 });
         await administrator.PutAsync("settings", 0);
-        var began = (await administrator.PutAsync("settings", 1)).ModifyRevision;
+        var initial = (await administrator.PutAsync("settings", 1)).ModifyRevision;
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var writer = Open();
 
-        var refused = await Should.ThrowAsync<StoreUnavailableException>(
+        var exception = await Should.ThrowAsync<StoreUnavailableException>(
             async () => await writer.ChangeAllAsync([EntryChange.Put("settings", 3), EntryChange.Put("new", 3)]));
 
-        refused.Message.ShouldContain("lacks a permission");
+        exception.Message.ShouldContain("lacks a permission");
         await _redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
-        (await administrator.ListChangesAsync<int>(KeyRange.All, began).ToListAsync()).ShouldBeEmpty();
+        (await administrator.ListChangesAsync<int>(KeyRange.All, initial).ToListAsync()).ShouldBeEmpty();
         (await administrator.GetAsync<int>("settings"))!.Value.ShouldBe(1);
     }
 
@@ -112,14 +112,14 @@ public sealed class PermissionTests : IAsyncLifetime
     [InlineData("hset")]
     [InlineData("exists")]
     [InlineData("time")]
-    public async Task A_missing_permission_is_reported_as_that(string missing)
+    public async Task Missing_permission_is_reported_as_a_permission_error(string missing)
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values").Where(rule => rule != $"+{missing}"));
         await using var store = Open();
 
-        var refused = await Should.ThrowAsync<StoreUnavailableException>(() => UseAsync(store));
+        var exception = await Should.ThrowAsync<StoreUnavailableException>(() => UseAsync(store));
 
-        refused.Message.ShouldContain("lacks a permission");
+        exception.Message.ShouldContain("lacks a permission");
     }
 
     private static async Task UseAsync(RedisVersionedStore store)

@@ -40,15 +40,15 @@ public sealed class RedisStoreFixture : StoreFixture
 internal sealed class TestedRedisStore(string connectionString, string test, string? partition) : TestedStore
 {
     // On a busy machine, the first call of a new process can take much longer than the default deadline.
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(30);
 
-    private readonly RedisVersionedStore _store = Make(connectionString, test, partition);
-    private readonly RedisVersionedStore _otherStore = Make(connectionString, test, partition);
+    private readonly RedisVersionedStore _store = CreateStore(connectionString, test, partition);
+    private readonly RedisVersionedStore _otherStore = CreateStore(connectionString, test, partition);
     private readonly RedisLockProvider _locks = new(new RedisLockOptions
     {
         ConnectionString = connectionString,
         KeyPrefix = test + "-locks",
-        OperationDeadline = Generous,
+        OperationDeadline = LongDeadline,
     });
 
     public override IVersionedStore Store => _store;
@@ -78,11 +78,11 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
         _locks.Dispose();
     }
 
-    private static RedisVersionedStore Make(string connectionString, string test, string? partition) => new(new RedisStoreOptions
+    private static RedisVersionedStore CreateStore(string connectionString, string test, string? partition) => new(new RedisStoreOptions
     {
         ConnectionString = connectionString,
         KeyPrefix = test + "-store",
         Partition = partition,
-        OperationDeadline = Generous,
+        OperationDeadline = LongDeadline,
     });
 }

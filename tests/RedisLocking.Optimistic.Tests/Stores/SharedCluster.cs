@@ -10,7 +10,7 @@ public sealed class SharedCluster : IAsyncLifetime
 {
     private static readonly Lazy<Task<RedisCluster>> Cluster = new(RedisCluster.StartAsync);
 
-    public static Task<RedisCluster> StartedAsync() => Cluster.Value;
+    public static Task<RedisCluster> GetAsync() => Cluster.Value;
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 

@@ -6,7 +6,7 @@ public abstract partial class TransactionContract<TFixture>
     private string Invoice => Tested.LockName.Value;
 
     [Fact]
-    public async Task Numbers_are_taken_with_the_changes_or_not_at_all()
+    public async Task Sequence_numbers_are_allocated_atomically_with_the_transaction()
     {
         var two = Op.Next(Invoice, 2);
         var one = Op.Next(Invoice);
@@ -23,7 +23,7 @@ public abstract partial class TransactionContract<TFixture>
     }
 
     [Fact]
-    public async Task Without_enough_numbers_nothing_is_changed()
+    public async Task Transaction_changes_nothing_if_the_sequence_is_exhausted()
     {
         var range = SequenceOptions.Range(1, 3);
         var key = $"{{{Invoice}}}:a";
@@ -38,7 +38,7 @@ public abstract partial class TransactionContract<TFixture>
     }
 
     [Fact]
-    public async Task The_range_of_the_sequence_applies_in_transactions_too()
+    public async Task Stored_sequence_range_applies_in_transactions()
     {
         await Store.Sequence(Invoice).SetRangeAsync(SequenceOptions.Range(7, 8, cycle: true));
         var three = new[] { Op.Next(Invoice), Op.Next(Invoice), Op.Next(Invoice) };

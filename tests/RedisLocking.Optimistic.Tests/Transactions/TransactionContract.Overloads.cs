@@ -15,10 +15,10 @@ public abstract partial class TransactionContract<TFixture>
 
         foreach (var operand in (float[])[MathF.BitDecrement(stored), stored, MathF.BitIncrement(stored)])
         {
-            (await HoldsAsync(Compare.Value("rate").Equal(operand))).ShouldBe(stored == operand);
-            (await HoldsAsync(Compare.Value("rate").NotEqual(operand))).ShouldBe(stored != operand);
-            (await HoldsAsync(Compare.Value("rate").Greater(operand))).ShouldBe(stored > operand);
-            (await HoldsAsync(Compare.Value("rate").Less(operand))).ShouldBe(stored < operand);
+            (await EvaluateAsync(Compare.Value("rate").Equal(operand))).ShouldBe(stored == operand);
+            (await EvaluateAsync(Compare.Value("rate").NotEqual(operand))).ShouldBe(stored != operand);
+            (await EvaluateAsync(Compare.Value("rate").Greater(operand))).ShouldBe(stored > operand);
+            (await EvaluateAsync(Compare.Value("rate").Less(operand))).ShouldBe(stored < operand);
         }
     }
 
@@ -29,10 +29,10 @@ public abstract partial class TransactionContract<TFixture>
 
         foreach (var operand in "abcé")
         {
-            (await HoldsAsync(Compare.Value("grade").Equal(operand))).ShouldBe(operand == 'b');
-            (await HoldsAsync(Compare.Value("grade").NotEqual(operand))).ShouldBe(operand != 'b');
-            (await HoldsAsync(Compare.Value("grade").Greater(operand))).ShouldBe(operand < 'b');
-            (await HoldsAsync(Compare.Value("grade").Less(operand))).ShouldBe(operand > 'b');
+            (await EvaluateAsync(Compare.Value("grade").Equal(operand))).ShouldBe(operand == 'b');
+            (await EvaluateAsync(Compare.Value("grade").NotEqual(operand))).ShouldBe(operand != 'b');
+            (await EvaluateAsync(Compare.Value("grade").Greater(operand))).ShouldBe(operand < 'b');
+            (await EvaluateAsync(Compare.Value("grade").Less(operand))).ShouldBe(operand > 'b');
         }
     }
 
@@ -50,8 +50,8 @@ public abstract partial class TransactionContract<TFixture>
         ];
 
         foreach (var comparison in comparisons)
-            (await HoldsAsync(comparison)).ShouldBeTrue(comparison.ToString());
-        (await HoldsAsync(count.Greater(number))).ShouldBeFalse();
-        (await HoldsAsync(count.Greater((ulong)number))).ShouldBeFalse();
+            (await EvaluateAsync(comparison)).ShouldBeTrue(comparison.ToString());
+        (await EvaluateAsync(count.Greater(number))).ShouldBeFalse();
+        (await EvaluateAsync(count.Greater((ulong)number))).ShouldBeFalse();
     }
 }

@@ -6,25 +6,25 @@ namespace RedisLocking.Optimistic.Tests.Transactions;
 public abstract partial class TransactionContract<TFixture>
 {
     [Fact]
-    public async Task A_put_of_a_stale_value_is_a_conflict_and_nothing_of_its_transaction_is_written()
+    public async Task Put_of_a_stale_value_conflicts_and_the_transaction_writes_nothing()
     {
-        var stale = await StaleAccountAsync("account");
+        var stale = await CreateStaleAccountAsync("account");
 
         var conflict = await Should.ThrowAsync<VersionConflictException>(
             async () => await Store.Txn().Then(Op.Put("a", 1), Op.Put("account", stale), Op.Put("b", 2)).CommitAsync());
 
-        var one = conflict.Conflicts.ShouldHaveSingleItem();
-        one.Key.ShouldBe("account");
-        one.Expected.ExactVersion.ShouldBe(stale.Version);
-        one.Current!.Version.ShouldBe(stale.Version + 1);
+        var first = conflict.Conflicts.ShouldHaveSingleItem();
+        first.Key.ShouldBe("account");
+        first.Expected.ExactVersion.ShouldBe(stale.Version);
+        first.Current!.Version.ShouldBe(stale.Version + 1);
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(7777);
         (await Store.GetAllAsync<int>(["a", "b"])).ShouldBe([null, null]);
     }
 
     [Fact]
-    public async Task A_conflict_in_a_nested_transaction_takes_back_what_was_done_before_it()
+    public async Task Conflict_in_a_nested_transaction_rolls_back_previous_operations()
     {
-        var stale = await StaleAccountAsync("account");
+        var stale = await CreateStaleAccountAsync("account");
 
         await Should.ThrowAsync<VersionConflictException>(async () => await Store.Txn()
             .Then(Op.Put("a", 1), Op.Txn([Compare.Exists("a")], [Op.Put("account", stale)]))
@@ -34,27 +34,27 @@ public abstract partial class TransactionContract<TFixture>
     }
 
     [Fact]
-    public async Task Every_stale_value_is_named()
+    public async Task Conflict_lists_every_stale_value()
     {
-        var one = await StaleAccountAsync("one");
-        var other = await StaleAccountAsync("other");
+        var first = await CreateStaleAccountAsync("one");
+        var other = await CreateStaleAccountAsync("other");
 
         var conflict = await Should.ThrowAsync<VersionConflictException>(
-            async () => await Store.Txn().Then(Op.Put("one", one), Op.Put("new", new Account()), Op.Put("other", other)).CommitAsync());
+            async () => await Store.Txn().Then(Op.Put("one", first), Op.Put("new", new Account()), Op.Put("other", other)).CommitAsync());
 
         conflict.Conflicts.Select(stale => stale.Key).ShouldBe(["one", "other"]);
     }
 
     [Fact]
-    public async Task A_stale_value_of_the_other_part_is_no_conflict()
+    public async Task Stale_value_in_the_branch_that_is_not_executed_does_not_conflict()
     {
-        var stale = await StaleAccountAsync("account");
+        var stale = await CreateStaleAccountAsync("account");
 
         (await Store.Txn().If(Compare.Exists("account")).Then(Op.Put("a", 1)).Else(Op.Put("account", stale)).CommitAsync()).Succeeded.ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_value_that_is_up_to_date_is_written_and_carries_the_new_version()
+    public async Task Current_value_is_written_and_receives_the_new_version()
     {
         var account = new Account { Balance = 1 };
         await Store.Txn().Then(Op.Put("account", account)).CommitAsync();
@@ -68,7 +68,7 @@ public abstract partial class TransactionContract<TFixture>
     }
 
     [Fact]
-    public async Task What_the_transaction_itself_has_changed_is_no_conflict()
+    public async Task Transaction_does_not_conflict_with_its_own_changes()
     {
         var account = new Account { Balance = 1 };
         await Store.PutAsync("account", account);
@@ -79,7 +79,7 @@ public abstract partial class TransactionContract<TFixture>
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(3);
     }
 
-    private async Task<Account> StaleAccountAsync(string key)
+    private async Task<Account> CreateStaleAccountAsync(string key)
     {
         await Store.PutAsync(key, new Account { Balance = 10 });
         var read = (await Store.GetAsync<Account>(key))!.Value;

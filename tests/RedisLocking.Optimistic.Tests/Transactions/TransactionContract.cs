@@ -7,7 +7,7 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task The_part_that_the_conditions_choose_is_executed_and_each_operation_tells_what_came_of_it()
+    public async Task Then_branch_runs_when_all_conditions_are_true_and_returns_each_result()
     {
         var a = await Store.PutAsync("a", 1);
         var put = Op.Put("b", "new");
@@ -25,7 +25,7 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     }
 
     [Fact]
-    public async Task The_other_part_is_executed_when_one_condition_does_not_hold()
+    public async Task Else_branch_runs_when_any_condition_is_false()
     {
         var a = await Store.PutAsync("a", 1);
         var get = Op.Get<int>("a");
@@ -39,7 +39,7 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     }
 
     [Fact]
-    public async Task Operations_see_what_those_before_them_wrote_and_all_are_of_one_revision()
+    public async Task Operations_see_previous_writes_and_share_one_revision()
     {
         var put = Op.Put("a", 1);
         var again = Op.Put("a", 2);
@@ -58,7 +58,7 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     }
 
     [Fact]
-    public async Task Nested_transactions_decide_by_what_was_written_before_them()
+    public async Task Nested_conditions_see_previous_writes_of_the_transaction()
     {
         var inner = Op.Get<string>("b");
         var outer = Op.Put("a", 5);
@@ -75,7 +75,7 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     }
 
     [Fact]
-    public async Task Reading_takes_no_revision()
+    public async Task Read_only_transaction_does_not_consume_a_revision()
     {
         var a = await Store.PutAsync("a", 1);
         var result = await Store.Txn().If(Compare.Exists("b")).Then(Op.Put("b", 1)).Else(Op.Get<int>("a"), Op.Delete("b")).CommitAsync();
@@ -92,14 +92,14 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     [InlineData(0, ">", false)]
     [InlineData(1, "<", true)]
     [InlineData(0, "<", false)]
-    public async Task Numbers_of_entries_are_compared_with_each_operator(int distance, string operation, bool holds)
+    public async Task Versions_and_revisions_support_every_comparison_operator(int distance, string operation, bool holds)
     {
         await Store.PutAsync("a", 0);
         var a = await Store.PutAsync("a", 1);
 
-        (await HoldsAsync(With(Compare.Version("a"), a.Version + distance))).ShouldBe(holds);
-        (await HoldsAsync(With(Compare.CreateRevision("a"), a.CreateRevision + distance))).ShouldBe(holds);
-        (await HoldsAsync(With(Compare.ModifyRevision("a"), a.ModifyRevision + distance))).ShouldBe(holds);
+        (await EvaluateAsync(With(Compare.Version("a"), a.Version + distance))).ShouldBe(holds);
+        (await EvaluateAsync(With(Compare.CreateRevision("a"), a.CreateRevision + distance))).ShouldBe(holds);
+        (await EvaluateAsync(With(Compare.ModifyRevision("a"), a.ModifyRevision + distance))).ShouldBe(holds);
 
         Comparison With(NumberComparison compare, long number) => operation switch
         {
@@ -111,13 +111,13 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     }
 
     [Fact]
-    public async Task What_is_not_there_has_the_numbers_0()
+    public async Task Missing_entry_has_version_and_revisions_of_zero()
     {
-        (await HoldsAsync(Compare.Version("a").Equal(0))).ShouldBeTrue();
-        (await HoldsAsync(Compare.CreateRevision("a").Less(1))).ShouldBeTrue();
-        (await HoldsAsync(Compare.ModifyRevision("a").Greater(0))).ShouldBeFalse();
-        (await HoldsAsync(Compare.Exists("a"))).ShouldBeFalse();
+        (await EvaluateAsync(Compare.Version("a").Equal(0))).ShouldBeTrue();
+        (await EvaluateAsync(Compare.CreateRevision("a").Less(1))).ShouldBeTrue();
+        (await EvaluateAsync(Compare.ModifyRevision("a").Greater(0))).ShouldBeFalse();
+        (await EvaluateAsync(Compare.Exists("a"))).ShouldBeFalse();
     }
 
-    private async Task<bool> HoldsAsync(Comparison comparison) => (await Store.Txn().If(comparison).Then([]).CommitAsync()).Succeeded;
+    private async Task<bool> EvaluateAsync(Comparison comparison) => (await Store.Txn().If(comparison).Then([]).CommitAsync()).Succeeded;
 }

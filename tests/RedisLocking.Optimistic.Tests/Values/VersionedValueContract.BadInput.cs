@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.Tests.Values;
 public abstract partial class VersionedValueContract<TFixture>
 {
     [Fact]
-    public async Task A_value_above_1_MB_is_refused_by_its_key()
+    public async Task Value_larger_than_1_MB_is_rejected_with_its_key_in_the_message()
     {
         var largest = new string('x', StoreLimits.MaxValueBytes - 2);
         await Store.PutAsync("large", largest);
@@ -16,7 +16,7 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task An_expected_version_below_0_is_refused()
+    public async Task Negative_expected_version_is_rejected()
     {
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Store.PutAsync("a", 1, -1)))
             .Message.ShouldContain("or 0 if the entry must not exist");
@@ -25,7 +25,7 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task A_key_is_1_to_1024_bytes_of_valid_text()
+    public async Task Key_must_be_1_to_1024_bytes_of_valid_Unicode()
     {
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.GetAsync<int>(""))).Message.ShouldContain("must not be empty");
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.GetAsync<int>(new string('ä', 513)))).Message.ShouldContain("1026");
@@ -33,19 +33,19 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task A_key_that_a_batch_names_twice_is_named() =>
+    public async Task Duplicate_key_in_a_batch_is_reported() =>
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("a", 2)])))
             .Message.ShouldContain("'a' occurs 2 times");
 
     [Fact]
-    public async Task A_call_that_is_cancelled_before_it_is_made_changes_nothing()
+    public async Task Call_that_is_already_canceled_changes_nothing()
     {
         await Should.ThrowAsync<OperationCanceledException>(async () => await Store.PutAsync("a", 1, new CancellationToken(canceled: true)));
         (await Store.GetAsync<int>("a")).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_value_of_another_type_is_named_by_its_key()
+    public async Task Deserialization_error_includes_the_key()
     {
         await Store.PutAsync("name", "Ann");
 

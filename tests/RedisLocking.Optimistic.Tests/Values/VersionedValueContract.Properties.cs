@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.Tests.Values;
 public abstract partial class VersionedValueContract<TFixture>
 {
     [Fact]
-    public async Task A_property_carries_the_version_through_a_type_of_the_applications()
+    public async Task Version_property_is_updated_and_checked_on_put()
     {
         var account = new Account { Balance = 10 };
         await Store.PutAsync("account", account);
@@ -23,14 +23,14 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task A_new_object_is_written_only_where_there_is_none()
+    public async Task New_object_is_written_only_if_the_entry_does_not_exist()
     {
         await Store.PutAsync("account", new Account());
         await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("account", new Account()));
     }
 
     [Fact]
-    public async Task A_record_comes_back_with_the_raised_version()
+    public async Task Put_returns_a_record_with_the_incremented_version()
     {
         var first = (await Store.PutAsync("page", new Page("one", 0))).Value;
         var second = (await Store.PutAsync("page", first with { Text = "two" })).Value;
@@ -40,7 +40,7 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task The_property_is_no_part_of_what_is_stored()
+    public async Task Version_property_is_not_stored_in_the_JSON()
     {
         await Store.PutAsync("page", new Page("one", 0));
         var reply = await Store.ExecuteAsync(new TransactionRequest([], [Operation.Get("page")], []));
@@ -49,7 +49,7 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task A_batch_raises_the_versions_that_objects_carry()
+    public async Task Batch_updates_the_version_properties_of_its_objects()
     {
         var one = new Account { Balance = 1 };
         var other = new Account { Balance = 2 };
@@ -61,7 +61,7 @@ public abstract partial class VersionedValueContract<TFixture>
     }
 
     [Fact]
-    public async Task A_property_that_cannot_carry_a_version_is_named()
+    public async Task Invalid_version_property_is_reported()
     {
         (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TwoVersions())))
             .Message.ShouldContain("TwoVersions has 2");

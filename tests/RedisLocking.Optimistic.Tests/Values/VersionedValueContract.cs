@@ -8,10 +8,10 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     where TFixture : StoreFixture
 {
     [Fact]
-    public async Task A_key_without_an_entry_reads_as_null() => (await Store.GetAsync<int>("nothing")).ShouldBeNull();
+    public async Task Missing_key_reads_as_null() => (await Store.GetAsync<int>("nothing")).ShouldBeNull();
 
     [Fact]
-    public async Task What_is_written_is_read_with_its_numbers()
+    public async Task Written_value_is_read_with_its_version_and_revisions()
     {
         var written = await Store.PutAsync("a", "x");
         var read = await OtherStore.GetAsync<string>("a");
@@ -24,7 +24,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Each_change_raises_the_version_by_one_and_takes_a_revision()
+    public async Task Each_change_increments_the_version_and_consumes_a_revision()
     {
         var first = await Store.PutAsync("a", 1);
         await Store.PutAsync("b", 1);
@@ -36,7 +36,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task A_stale_version_is_a_conflict_with_what_is_there_now()
+    public async Task Stale_version_causes_a_conflict_that_includes_the_current_entry()
     {
         var read = await Store.PutAsync("a", "old");
         var now = await OtherStore.PutAsync("a", "new");
@@ -51,7 +51,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Absent_only_and_present_only_are_what_they_say()
+    public async Task Expected_Absent_and_Expected_Present_are_enforced()
     {
         (await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("a", 1, Expected.Present))).Current.ShouldBeNull();
         await Store.PutAsync("a", 1, Expected.Absent);
@@ -61,7 +61,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Deleting_tells_whether_there_was_something()
+    public async Task Delete_returns_whether_the_entry_existed()
     {
         var entry = await Store.PutAsync("a", 1);
 
@@ -74,7 +74,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
 
     // If versions restarted at 1, a version of the recreated entry could be mistaken for the same version of the deleted entry.
     [Fact]
-    public async Task A_key_that_was_deleted_and_created_again_never_has_an_earlier_version()
+    public async Task Recreated_key_never_reuses_a_previous_version()
     {
         var seen = new List<long>();
         for (var life = 0; life < 5; life++)
@@ -90,7 +90,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Several_entries_are_read_in_one_step()
+    public async Task Multiple_entries_are_read_in_one_call()
     {
         await Store.PutAsync("a", 1);
         await Store.PutAsync("c", 3);
@@ -101,7 +101,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task A_batch_is_made_whole_or_not_at_all_and_says_what_was_stale()
+    public async Task Batch_is_atomic_and_reports_the_stale_entries()
     {
         var a = await Store.PutAsync("a", 1);
         var b = await Store.PutAsync("b", 1);
@@ -115,7 +115,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
                 EntryChange.Delete("d", Expected.Present),
             ]));
 
-        conflict.Conflicts.Select(one => one.Key).ShouldBe(["b", "d"]);
+        conflict.Conflicts.Select(item => item.Key).ShouldBe(["b", "d"]);
         (await Store.GetAllAsync<int>(["a", "b", "c"])).Select(entry => entry?.Value).ShouldBe([1, 2, null]);
 
         var versions = await Store.ChangeAllAsync([EntryChange.Put("a", 10, a.Version), EntryChange.Delete("b", Expected.Any)]);
@@ -123,7 +123,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task Values_are_any_JSON()
+    public async Task Any_JSON_value_can_be_stored()
     {
         await Store.PutAsync<List<int>>("list", [1, 2]);
         await Store.PutAsync<string?>("null", null);
@@ -143,7 +143,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     [InlineData("{a}:b")]
     [InlineData("x{a}:b")]
     [InlineData("line\r\nbreak *\0")]
-    public async Task No_character_of_a_key_makes_it_another(string key)
+    public async Task Special_characters_do_not_cause_key_collisions(string key)
     {
         string[] others = ["a", "a%7Bb", "a%257Bb", "b", "{a}:b:{a}", "a}:b"];
         await Store.PutAsync(key, "mine");
@@ -154,7 +154,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task A_read_can_already_require_a_version()
+    public async Task Read_can_require_an_expected_version()
     {
         var first = await Store.PutAsync("a", 1);
         (await Store.GetAsync<int>("a", first.Version))!.Value.ShouldBe(1);
@@ -166,7 +166,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task A_value_is_read_without_its_version()
+    public async Task GetValueAsync_returns_the_value_without_its_version()
     {
         await Store.PutAsync("a", 1);
 

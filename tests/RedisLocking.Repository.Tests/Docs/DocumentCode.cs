@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>Represents a C# block in a document, and the region that the preceding snippet comment refers to, if any.</summary>
-internal sealed partial record DocumentCode(string Place, string? Region, string Text)
+internal sealed partial record DocumentCode(string Location, string? Region, string Text)
 {
     public static IReadOnlyList<DocumentCode> Find(string path, string markdown)
     {
@@ -17,13 +17,13 @@ internal sealed partial record DocumentCode(string Place, string? Region, string
             if (close < 0)
                 throw new FormatException($"{path}:{open + 1}: the code block is not closed.");
             if (CSharp().IsMatch(lines[open]))
-                found.Add(new($"{path}:{open + 1}", NameAbove(lines, open), CodeText.Outdent(lines[(open + 1)..close])));
+                found.Add(new($"{path}:{open + 1}", GetSnippetName(lines, open), CodeText.Outdent(lines[(open + 1)..close])));
             open = close;
         }
         return found;
     }
 
-    private static string? NameAbove(string[] lines, int open) =>
+    private static string? GetSnippetName(string[] lines, int open) =>
         open > 0 && Comment().Match(lines[open - 1]) is { Success: true } match ? match.Groups["name"].Value : null;
 
     [GeneratedRegex("^ *```")]

@@ -10,15 +10,15 @@ public sealed partial class LinkTests
         [.. RepositoryDocuments.Paths, "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
 
     [Fact]
-    public void Every_link_leads_somewhere() =>
+    public void Documents_have_no_broken_links() =>
         LinkRules.FindViolations([.. Documents.Select(MarkdownPage.Read)], path => File.Exists(RepositoryFiles.FullPath(path))).ShouldBeEmpty();
 
     [Fact]
-    public void A_page_is_linked_and_not_only_named() =>
+    public void Documents_link_to_pages_instead_of_only_mentioning_their_file_names() =>
         Documents.SelectMany(path => NamedPage().Matches(RepositoryFiles.Read(path)).Select(match => $"{path}: {match.Value}")).ShouldBeEmpty();
 
     [Fact]
-    public void The_readme_leads_to_an_index_of_all_pages()
+    public void Readme_links_to_an_index_of_all_pages()
     {
         var listed = MarkdownPage.Read("docs/README.md").Links.Select(link => $"docs/{link}");
 
@@ -27,7 +27,7 @@ public sealed partial class LinkTests
     }
 
     [Fact]
-    public void The_addresses_in_released_packages_and_messages_stay()
+    public void Pages_referenced_by_released_packages_and_messages_still_exist()
     {
         string[] pages =
         [
@@ -48,7 +48,7 @@ public sealed partial class LinkTests
     [InlineData("[a](https://example.org/nothing)")]
     [InlineData("```\n[a](nothing.md)\n```")]
     [InlineData("`[a](nothing.md)`")]
-    public void FindViolations_ALinkThatLeadsSomewhere_IsNotFound(string markdown) => Violations(markdown).ShouldBeEmpty();
+    public void Valid_link_is_not_reported(string markdown) => Violations(markdown).ShouldBeEmpty();
 
     [Theory]
     [InlineData("[a](nothing.md)", "docs/a.md: nothing.md leads to docs/nothing.md, which does not exist")]
@@ -56,7 +56,7 @@ public sealed partial class LinkTests
     [InlineData("[a](b.md#three)", "docs/a.md: docs/b.md has no heading for b.md#three")]
     [InlineData("[a](#one-two)", "docs/a.md: docs/a.md has no heading for #one-two")]
     [InlineData("[a](../../b.md)", "docs/a.md: ../../b.md leads to ../../b.md, which does not exist")]
-    public void FindViolations_ALinkThatLeadsNowhere_IsFound(string markdown, string violation) => Violations(markdown).ShouldBe([violation]);
+    public void Broken_link_is_reported(string markdown, string violation) => Violations(markdown).ShouldBe([violation]);
 
     private static IReadOnlyList<string> Violations(string markdown)
     {

@@ -26,18 +26,18 @@ internal sealed partial class MarkdownPage
     {
         var text = CodeBlock().Replace(markdown.ReplaceLineEndings("\n"), "");
         var anchors = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var heading in Heading().Matches(text).Select(match => AnchorOf(match.Groups["text"].Value)))
+        foreach (var heading in Heading().Matches(text).Select(match => ToAnchor(match.Groups["text"].Value)))
         {
             var anchor = heading;
-            for (var again = 1; !anchors.Add(anchor); again++)
-                anchor = $"{heading}-{again}";
+            for (var suffix = 1; !anchors.Add(anchor); suffix++)
+                anchor = $"{heading}-{suffix}";
         }
 
         return new(path, anchors, [.. Link().Matches(InlineCode().Replace(text, "")).Select(match => match.Groups["target"].Value)]);
     }
 
     // Creates an anchor as GitHub does: letters, digits, hyphens, and underscores are preserved, and spaces become hyphens.
-    private static string AnchorOf(string heading) =>
+    private static string ToAnchor(string heading) =>
         string.Concat(LinkText().Replace(heading, "${text}").ToLowerInvariant()
             .Where(character => char.IsLetterOrDigit(character) || character is ' ' or '-' or '_')
             .Select(character => character == ' ' ? '-' : character));

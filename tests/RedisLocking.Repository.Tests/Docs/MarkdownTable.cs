@@ -13,8 +13,8 @@ internal sealed partial record MarkdownTable(string Path, IReadOnlyList<string> 
         {
             if (!Separator().IsMatch(lines[line]))
                 continue;
-            var rows = lines.Skip(line + 1).TakeWhile(row => row.StartsWith('|')).Select(CellsOf).ToList();
-            tables.Add(new(path, CellsOf(lines[line - 1]), rows));
+            var rows = lines.Skip(line + 1).TakeWhile(row => row.StartsWith('|')).Select(SplitCells).ToList();
+            tables.Add(new(path, SplitCells(lines[line - 1]), rows));
         }
 
         return tables;
@@ -25,9 +25,9 @@ internal sealed partial record MarkdownTable(string Path, IReadOnlyList<string> 
         FindIn(path).Where(table => table.Header[0] == header).ShouldHaveSingleItem($"{path} has no single table '{header}'");
 
     /// <summary>Returns the code spans in a cell.</summary>
-    public static IReadOnlyList<string> Codes(string cell) => [.. Code().Matches(cell).Select(match => match.Groups["code"].Value)];
+    public static IReadOnlyList<string> GetCodeSpans(string cell) => [.. Code().Matches(cell).Select(match => match.Groups["code"].Value)];
 
-    private static IReadOnlyList<string> CellsOf(string row) => [.. row.Trim().Trim('|').Split('|').Select(cell => cell.Trim())];
+    private static IReadOnlyList<string> SplitCells(string row) => [.. row.Trim().Trim('|').Split('|').Select(cell => cell.Trim())];
 
     [GeneratedRegex(@"^\|(---\|)+$")]
     private static partial Regex Separator();

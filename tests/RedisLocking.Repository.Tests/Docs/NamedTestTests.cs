@@ -9,7 +9,7 @@ public sealed partial class NamedTestTests
     private static readonly IReadOnlyList<string> ContributorPages = RepositoryFiles.Find("docs/contributing", "*.md");
 
     [Fact]
-    public void Every_test_that_a_page_names_exists()
+    public void Every_test_mentioned_in_a_page_exists()
     {
         var sources = string.Concat(RepositoryFiles.Find("tests", "*.cs").Select(RepositoryFiles.Read));
         var named = ContributorPages.SelectMany(page => NamesIn(RepositoryFiles.Read(page))).ToHashSet(StringComparer.Ordinal);
@@ -19,7 +19,7 @@ public sealed partial class NamedTestTests
     }
 
     [Fact]
-    public void Pages_for_users_name_no_test()
+    public void User_pages_do_not_mention_tests()
     {
         string[] pages = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
 
@@ -32,7 +32,7 @@ public sealed partial class NamedTestTests
     [InlineData("`A_lease_is_lost` and `LeaseTests`", new[] { "A_lease_is_lost", "LeaseTests" })]
     [InlineData("`Parse_Nothing_Throws`", new[] { "Parse_Nothing_Throws" })]
     [InlineData("`OTEL_EXPORTER_OTLP_ENDPOINT`, `TestLocks` and `max_hold`", new string[0])]
-    public void NamesIn_FindsMethodsAndClasses_AndNothingElse(string markdown, string[] names) => NamesIn(markdown).ShouldBe(names);
+    public void Test_name_pattern_matches_only_test_methods_and_classes(string markdown, string[] names) => NamesIn(markdown).ShouldBe(names);
 
     // All-uppercase names are environment variables.
     private static IEnumerable<string> NamesIn(string markdown) =>

@@ -36,48 +36,48 @@ public sealed class OptionTests
 
     [Theory]
     [MemberData(nameof(Types))]
-    public void The_table_has_every_option(Type options) =>
-        TableOf(options).Rows.Select(NameIn).Order(StringComparer.Ordinal)
-            .ShouldBe(PropertiesOf(options).Select(property => property.Name).Order(StringComparer.Ordinal));
+    public void Option_table_lists_every_option(Type options) =>
+        GetTable(options).Rows.Select(GetOptionName).Order(StringComparer.Ordinal)
+            .ShouldBe(GetOptionProperties(options).Select(property => property.Name).Order(StringComparer.Ordinal));
 
     [Theory]
     [MemberData(nameof(Types))]
-    public void The_table_has_the_defaults(Type options)
+    public void Option_table_has_the_correct_defaults(Type options)
     {
         if (options == typeof(LockedAttribute))
             return; // Its defaults come from the policy.
 
         var instance = Activator.CreateInstance(options)!;
-        foreach (var row in TableOf(options).Rows)
+        foreach (var row in GetTable(options).Rows)
         {
-            var value = options.GetProperty(NameIn(row))!.GetValue(instance);
-            if (TextOf(value) is { } text)
-                row[1].ShouldBe(text, $"the default of {options.Name}.{NameIn(row)}");
+            var value = options.GetProperty(GetOptionName(row))!.GetValue(instance);
+            if (Format(value) is { } text)
+                row[1].ShouldBe(text, $"the default of {options.Name}.{GetOptionName(row)}");
             else
-                row[1].Any(char.IsDigit).ShouldBeFalse($"{options.Name}.{NameIn(row)} has no value by default, and not {row[1]}");
+                row[1].Any(char.IsDigit).ShouldBeFalse($"{options.Name}.{GetOptionName(row)} has no value by default, and not {row[1]}");
         }
     }
 
     [Fact]
-    public void The_ranges_are_those_that_are_checked()
+    public void Documented_option_ranges_match_the_validation()
     {
         var compared = 0;
         foreach (var (type, check) in Documented.Where(documented => documented.Value is not null))
         {
-            var table = TableOf(type);
+            var table = GetTable(type);
             var column = table.Header.ToList().IndexOf("allowed");
             foreach (var row in table.Rows.Where(_ => column > 0))
             {
-                if (row[column].Split(" to ") is not [var least, var most]
-                    || ParseValue(type, NameIn(row), least) is not { } low
-                    || ParseValue(type, NameIn(row), most) is not { } high)
+                if (row[column].Split(" to ") is not [var min, var max]
+                    || ParseValue(type, GetOptionName(row), min) is not { } low
+                    || ParseValue(type, GetOptionName(row), max) is not { } high)
                     continue;
                 var below = Step(low, -1);
                 var above = Step(high, 1);
-                Accepts(type, NameIn(row), low, check!).ShouldBeTrue($"{type.Name}.{NameIn(row)} = {low}");
-                Accepts(type, NameIn(row), high, check!).ShouldBeTrue($"{type.Name}.{NameIn(row)} = {high}");
-                Accepts(type, NameIn(row), below, check!).ShouldBeFalse($"{type.Name}.{NameIn(row)} = {below}");
-                Accepts(type, NameIn(row), above, check!).ShouldBeFalse($"{type.Name}.{NameIn(row)} = {above}");
+                Accepts(type, GetOptionName(row), low, check!).ShouldBeTrue($"{type.Name}.{GetOptionName(row)} = {low}");
+                Accepts(type, GetOptionName(row), high, check!).ShouldBeTrue($"{type.Name}.{GetOptionName(row)} = {high}");
+                Accepts(type, GetOptionName(row), below, check!).ShouldBeFalse($"{type.Name}.{GetOptionName(row)} = {below}");
+                Accepts(type, GetOptionName(row), above, check!).ShouldBeFalse($"{type.Name}.{GetOptionName(row)} = {above}");
                 compared++;
             }
         }
@@ -85,21 +85,21 @@ public sealed class OptionTests
         compared.ShouldBeGreaterThanOrEqualTo(7);
     }
 
-    private static MarkdownTable TableOf(Type options) => RepositoryFiles.Find("docs", "*.md")
+    private static MarkdownTable GetTable(Type options) => RepositoryFiles.Find("docs", "*.md")
         .SelectMany(MarkdownTable.FindIn).Where(table => table.Header[0] == $"`{options.Name}`")
         .ShouldHaveSingleItem($"no page, or more than one, has a table of {options.Name}");
 
-    private static string NameIn(IReadOnlyList<string> row) => MarkdownTable.Codes(row[0]).ShouldHaveSingleItem();
+    private static string GetOptionName(IReadOnlyList<string> row) => MarkdownTable.GetCodeSpans(row[0]).ShouldHaveSingleItem();
 
-    private static IEnumerable<PropertyInfo> PropertiesOf(Type options) => options.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+    private static IEnumerable<PropertyInfo> GetOptionProperties(Type options) => options.GetProperties(BindingFlags.Public | BindingFlags.Instance)
         .Where(property => property.SetMethod is { IsPublic: true } || property.PropertyType == typeof(JsonSerializerOptions));
 
     /// <summary>Formats a default value as the pages do. Returns null if the default is described in words.</summary>
-    private static string? TextOf(object? value) => value switch
+    private static string? Format(object? value) => value switch
     {
         null or JsonSerializerOptions or DeadlockOptions => null,
         string text => text == Environment.MachineName ? null : $"`{text}`",
-        TimeSpan time => TextOf(time),
+        TimeSpan time => Format(time),
         Enum member => $"`{member}`",
         int number => number.ToString("N0", CultureInfo.InvariantCulture),
         bool isSet => isSet ? "yes" : "no",
@@ -107,7 +107,7 @@ public sealed class OptionTests
         _ => throw new NotSupportedException($"No table format is defined for {value.GetType().Name}."),
     };
 
-    private static string TextOf(TimeSpan time) => time.TotalMilliseconds switch
+    private static string Format(TimeSpan time) => time.TotalMilliseconds switch
     {
         0 => "0",
         < 1000 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds} ms"),
@@ -152,7 +152,7 @@ public sealed class OptionTests
             check(options);
             return true;
         }
-        catch (Exception refusal) when (refusal is OptionsValidationException or TargetInvocationException { InnerException: ArgumentException })
+        catch (Exception exception) when (exception is OptionsValidationException or TargetInvocationException { InnerException: ArgumentException })
         {
             return false;
         }
@@ -170,7 +170,7 @@ public sealed class OptionTests
 
     private static void Copy(object from, object to)
     {
-        foreach (var property in PropertiesOf(from.GetType()).Where(property => property.CanWrite))
+        foreach (var property in GetOptionProperties(from.GetType()).Where(property => property.CanWrite))
             property.SetValue(to, property.GetValue(from));
     }
 }

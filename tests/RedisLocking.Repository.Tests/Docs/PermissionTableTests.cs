@@ -14,13 +14,13 @@ public sealed partial class PermissionTableTests
     private static readonly string[] Sent = ["eval", "evalsha", "subscribe", "unsubscribe"];
 
     // Scripts call this command only if TIME is rejected. It's documented in the table for other servers.
-    private static readonly string[] InPlaceOfTime = ["pexpireat"];
+    private static readonly string[] TimeFallback = ["pexpireat"];
 
     [Fact]
-    public void The_first_row_has_the_commands_of_mutexes() =>
-        Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes)).Except(Sent).Concat(InPlaceOfTime).Order(StringComparer.Ordinal)
+    public void First_permission_row_lists_the_mutex_commands() =>
+        Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes)).Except(Sent).Concat(TimeFallback).Order(StringComparer.Ordinal)
             .ShouldBe(
-                CommandsOf(
+                GetCommands(
                     "src/RedisLocking/Scripting",
                     "src/RedisLocking/Mutexes",
                     "src/RedisLocking/Waiting",
@@ -36,18 +36,18 @@ public sealed partial class PermissionTableTests
     [InlineData("lifetimes of versioned values", "src/RedisLocking.Optimistic/Lifetimes")]
     [InlineData("history of versioned values", "src/RedisLocking.Optimistic/History")]
     [InlineData("listing versioned values", "src/RedisLocking.Optimistic/Listing")]
-    public void Each_other_row_has_what_its_feature_adds(string feature, params string[] folders) =>
+    public void Each_other_permission_row_lists_the_additional_commands_of_its_feature(string feature, params string[] folders) =>
         Granted(DocumentedPermissions.Row(feature)).Order(StringComparer.Ordinal)
-            .ShouldBe(CommandsOf(folders).Except(Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes))).Order(StringComparer.Ordinal));
+            .ShouldBe(GetCommands(folders).Except(Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes))).Order(StringComparer.Ordinal));
 
     [Fact]
-    public void The_line_has_what_locks_of_every_kind_need() =>
+    public void Documented_ACL_command_covers_all_lock_types() =>
         DocumentedPermissions.Line.Order(StringComparer.Ordinal)
             .ShouldBe(
                 new[] { DocumentedPermissions.Mutexes, "readers-writer locks", "administration", "elections" }.SelectMany(DocumentedPermissions.Row)
                     .Distinct().Order(StringComparer.Ordinal));
 
-    private static IEnumerable<string> CommandsOf(params string[] folders) =>
+    private static IEnumerable<string> GetCommands(params string[] folders) =>
         folders.SelectMany(folder => RepositoryFiles.Find(folder, "*.lua"))
             .SelectMany(path => Called().Matches(RepositoryFiles.Read(path)))
             .Select(call => call.Groups["name"].Value.ToLowerInvariant()).Concat(folders.Intersect(Scanning).Select(_ => "scan")).Distinct();

@@ -10,7 +10,7 @@ public sealed class ProgramTests
         var programs = RepositoryDocuments.Code().Where(code => code.Region is null && ProgramText.IsProgram(code.Text)).ToList();
 
         programs.ShouldNotBeEmpty();
-        programs.SelectMany(code => ProgramText.Compile(code.Text).Select(error => $"{code.Place}: {error}")).ShouldBeEmpty();
+        programs.SelectMany(code => ProgramText.Compile(code.Text).Select(error => $"{code.Location}: {error}")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -19,7 +19,7 @@ public sealed class ProgramTests
             .ShouldContain(error => error.Contains("CS0246", StringComparison.Ordinal));
 
     [Fact]
-    public void Compile_WebUsingsInAConsoleProgram_AreMissing() =>
+    public void Console_program_does_not_get_implicit_web_usings() =>
         ProgramText.Compile("using RedisLocking;\n\nnew ServiceCollection().AddInMemoryLocking();").ShouldNotBeEmpty();
 
     [Theory]
@@ -27,5 +27,5 @@ public sealed class ProgramTests
     [InlineData("await using var lease = await one.TryAcquireAsync(ct);", false)]
     [InlineData("using var locks = new TestLocks();", false)]
     [InlineData("using (lease)\n    Work();", false)]
-    public void IsProgram_FirstLine_DecidesIt(string code, bool expected) => ProgramText.IsProgram(code).ShouldBe(expected);
+    public void Complete_program_is_identified_by_its_first_line(string code, bool expected) => ProgramText.IsProgram(code).ShouldBe(expected);
 }

@@ -9,14 +9,14 @@ public sealed class RepositoryDocumentTests
     [InlineData("CONTRIBUTING.md")]
     [InlineData("SECURITY.md")]
     [InlineData("LICENSE")]
-    public void A_stranger_finds_the_document(string path) => RepositoryFiles.Read(path).ShouldNotBeNullOrWhiteSpace();
+    public void Standard_repository_document_exists(string path) => RepositoryFiles.Read(path).ShouldNotBeNullOrWhiteSpace();
 
     [Fact]
-    public void The_changelog_has_room_for_what_is_not_released_yet() =>
+    public void Changelog_has_an_Unreleased_section() =>
         RepositoryFiles.Read("CHANGELOG.md").ReplaceLineEndings("\n").Split('\n').ShouldContain("## Unreleased");
 
     [Fact]
-    public void The_packages_and_the_repository_name_one_license()
+    public void Packages_and_repository_use_the_same_license()
     {
         RepositoryFiles.Read("LICENSE").ShouldStartWith("MIT License");
         RepositoryFiles.Read("Directory.Build.props").ShouldContain("<PackageLicenseExpression>MIT</PackageLicenseExpression>");

@@ -10,9 +10,9 @@ internal static class SnippetRules
         [
             .. documents.Select(code => Check(code, byName)).OfType<string>(),
             .. regions.ExceptBy(documents.Select(code => code.Region), region => region.Name)
-                .Select(region => $"{region.Place}: no document shows the region {region.Name}"),
+                .Select(region => $"{region.Location}: no document shows the region {region.Name}"),
             .. byName.Where(same => same.Count() > 1)
-                .Select(same => $"{string.Join(" and ", same.Select(region => region.Place))} are both named {same.Key}"),
+                .Select(same => $"{string.Join(" and ", same.Select(region => region.Location))} are both named {same.Key}"),
         ];
     }
 
@@ -21,10 +21,10 @@ internal static class SnippetRules
         if (code.Region is null && ProgramText.IsProgram(code.Text))
             return null;
         if (code.Region is null)
-            return $"{code.Place}: C# that is not built; name its region above it: <!-- snippet: name -->";
+            return $"{code.Location}: C# that is not built; name its region above it: <!-- snippet: name -->";
         if (!regions.Contains(code.Region))
-            return $"{code.Place}: there is no region {code.Region}";
+            return $"{code.Location}: there is no region {code.Region}";
         var region = regions[code.Region].First();
-        return code.Text == region.Text ? null : $"{code.Place}: differs from {region.Place}, which reads\n{region.Text}";
+        return code.Text == region.Text ? null : $"{code.Location}: differs from {region.Location}, which reads\n{region.Text}";
     }
 }

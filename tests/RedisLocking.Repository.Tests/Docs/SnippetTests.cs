@@ -8,7 +8,7 @@ public sealed class SnippetTests
     private const string Source = "    #region use\n    var a = 1;\n    if (a > 0)\n        a = 2;\n    #endregion\n";
 
     [Fact]
-    public void The_documents_show_built_code()
+    public void Documented_code_matches_the_compiled_snippets()
     {
         var regions = RepositoryFiles.Find("tests/RedisLocking.Repository.Tests/Snippets", "*.cs")
             .Concat(RepositoryFiles.Find("tests/RedisLocking.Testing.Tests/Snippets", "*.cs"))
@@ -29,7 +29,7 @@ public sealed class SnippetTests
     [Theory]
     [InlineData("")]
     [InlineData("   ")]
-    public void Rewrite_CodeThatDiffers_GetsWhatIsBuiltAndKeepsTheRest(string indentation)
+    public void Rewrite_replaces_an_outdated_snippet_and_preserves_other_content(string indentation)
     {
         var regions = SourceRegion.Find("Snippet.cs", Source);
         var before = "<!-- snippet: use -->\n```csharp\nold\n```\n\n```csharp\nother\n```\n";
@@ -41,10 +41,10 @@ public sealed class SnippetTests
     }
 
     [Fact]
-    public void FindViolations_TheSameCodeIndentedDifferently_NoneAreFound() => Violations(Markdown, Source).ShouldBeEmpty();
+    public void Snippet_with_different_indentation_is_not_reported() => Violations(Markdown, Source).ShouldBeEmpty();
 
     [Fact]
-    public void FindViolations_CodeThatDiffers_ShowsWhatIsBuilt() =>
+    public void Outdated_snippet_is_reported_with_the_compiled_code() =>
         Violations(Markdown, Source.Replace("a = 2", "a = 3")).ShouldHaveSingleItem()
             .ShouldBe("README.md:4: differs from Snippet.cs:1, which reads\nvar a = 1;\nif (a > 0)\n    a = 3;");
 
@@ -52,23 +52,23 @@ public sealed class SnippetTests
     [InlineData("```csharp")]
     [InlineData("```cs")]
     [InlineData("   ```C#")]
-    public void FindViolations_CodeWithoutAName_IsFound(string fence) =>
+    public void Code_block_without_a_snippet_name_is_reported(string fence) =>
         Violations($"{fence}\nvar a = 1;\n```\n", "").ShouldHaveSingleItem().ShouldStartWith("README.md:1: C# that is not built");
 
     [Fact]
-    public void FindViolations_CompleteProgramWithoutAName_NoneAreFound() =>
+    public void Complete_program_needs_no_snippet_name() =>
         Violations("```csharp\nusing RedisLocking;\n\nvar a = 1;\n```\n", "").ShouldBeEmpty();
 
     [Fact]
-    public void FindViolations_NameOfNoRegion_IsFound() =>
+    public void Snippet_name_without_a_region_is_reported() =>
         Violations(Markdown, "").ShouldBe(["README.md:4: there is no region use"]);
 
     [Fact]
-    public void FindViolations_RegionThatNoDocumentShows_IsFound() =>
+    public void Region_that_no_document_uses_is_reported() =>
         Violations("```sh\ndotnet run # ```csharp\n```\n", Source).ShouldBe(["Snippet.cs:1: no document shows the region use"]);
 
     [Fact]
-    public void FindViolations_TwoRegionsOfOneName_AreFound() =>
+    public void Duplicate_region_names_are_reported() =>
         Violations(Markdown, Source + Source).ShouldBe(["Snippet.cs:1 and Snippet.cs:6 are both named use"]);
 
     private static IReadOnlyList<string> Violations(string markdown, string source) =>

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>Represents a <c>#region</c> in compiled code.</summary>
-internal sealed partial record SourceRegion(string Place, string Name, string Text)
+internal sealed partial record SourceRegion(string Location, string Name, string Text)
 {
     public static IReadOnlyList<SourceRegion> Find(string path, string source)
     {

@@ -13,18 +13,18 @@ public sealed partial class TelemetryTests
     [InlineData("RedisLocking.AspNetCore", "src/RedisLocking.AspNetCore/Diagnostics/RequestMetrics.cs")]
     [InlineData("RedisLocking.Optimistic", "src/RedisLocking.Optimistic/Diagnostics/StoreMetrics.cs")]
     [InlineData("RedisLocking.Server", "src/RedisLocking.Server/Telemetry/ServiceMetrics.cs", "src/RedisLocking.Server/Status/RedisMonitor.cs")]
-    public void A_meters_table_has_its_instruments(string meter, params string[] sources)
+    public void Each_meter_table_lists_its_instruments(string meter, params string[] sources)
     {
         var code = string.Concat(sources.Select(RepositoryFiles.Read));
         code.ShouldContain($"MeterName = \"{meter}\"");
 
         MarkdownTable.Find(Page, $"meter `{meter}`").Rows
-            .Select(row => (MarkdownTable.Codes(row[0]).ShouldHaveSingleItem(), row[1]))
-            .ShouldBe(Instrument().Matches(code).Select(match => (match.Groups["name"].Value, TypeOf(match))), ignoreOrder: true);
+            .Select(row => (MarkdownTable.GetCodeSpans(row[0]).ShouldHaveSingleItem(), row[1]))
+            .ShouldBe(Instrument().Matches(code).Select(match => (match.Groups["name"].Value, GetInstrumentType(match))), ignoreOrder: true);
     }
 
     [Fact]
-    public void Every_value_of_a_tag_is_in_the_page()
+    public void Every_tag_value_is_documented()
     {
         var page = RepositoryFiles.Read(Page);
         var values = Constant().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockResults.cs"))
@@ -35,7 +35,7 @@ public sealed partial class TelemetryTests
     }
 
     [Fact]
-    public void Every_tag_of_a_metric_or_a_span_is_in_the_page()
+    public void Every_metric_and_span_tag_is_documented()
     {
         var page = RepositoryFiles.Read(Page);
 
@@ -44,7 +44,7 @@ public sealed partial class TelemetryTests
     }
 
     [Fact]
-    public void The_table_of_warnings_has_the_event_ids()
+    public void Warning_table_lists_every_warning_event_ID()
     {
         string[] logs =
         [
@@ -56,7 +56,7 @@ public sealed partial class TelemetryTests
         MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.SelectMany(row => row[0].Split(", ")).ShouldBe(ids, ignoreOrder: true);
     }
 
-    private static string TypeOf(Match instrument)
+    private static string GetInstrumentType(Match instrument)
     {
         var type = instrument.Groups["type"].Value switch
         {

@@ -18,7 +18,7 @@ public sealed partial class ExampleTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task The_terminal_shows_what_the_page_says(string page)
+    public async Task Example_output_matches_the_page(string page)
     {
         await using var redis = await RedisServer.StartAsync();
         var ports = new Dictionary<string, int> { ["6379"] = redis.Port, ["5001"] = LoopbackPort.Pick(), ["5002"] = LoopbackPort.Pick() };
@@ -27,14 +27,14 @@ public sealed partial class ExampleTests : IDisposable
         foreach (var (index, program) in walkthrough.Programs.Index())
             ProgramText.Build(WithLongDeadline(program), _folder.CreateSubdirectory($"{index}").FullName).ShouldBeEmpty();
 
-        var output = await TypeAsync(walkthrough.Script);
+        var output = await RunScriptAsync(walkthrough.Script);
 
-        NumberTimes(output).ShouldBe(NumberTimes(walkthrough.Output));
+        NormalizeTimes(output).ShouldBe(NormalizeTimes(walkthrough.Output));
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private async Task<string> TypeAsync(string script)
+    private async Task<string> RunScriptAsync(string script)
     {
         var terminal = RepositoryFiles.Read("tests/RedisLocking.Repository.Tests/Guide/terminal.sh");
         await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "page.sh"), terminal + script);
@@ -51,7 +51,7 @@ public sealed partial class ExampleTests : IDisposable
         program.Replace("new RedisLockOptions {", $"new RedisLockOptions {{ OperationDeadline = TimeSpan.FromSeconds({LongDeadline.TotalSeconds}),");
 
     // Replaces timestamps with numbers. Equal timestamps get equal numbers, so a job that ran twice is still detected.
-    private static string NumberTimes(string output)
+    private static string NormalizeTimes(string output)
     {
         var times = TimeOfDay().Matches(output).Select(time => time.Value).ToList();
         return TimeOfDay().Replace(output, time => $"time {times.IndexOf(time.Value)}");

@@ -15,7 +15,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     private static readonly string Testing = RepositoryFiles.Read("docs/guide/testing.md").ReplaceLineEndings("\n");
 
     [Fact]
-    public async Task The_tests_of_the_guide_pass_without_a_Redis()
+    public async Task Guide_tests_pass_without_Redis()
     {
         var solution = clone.CreateApplicationFolder("FinishedShop");
         await clone.AddSourceAsync(solution);
@@ -40,7 +40,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     private async Task CreateShopAsync(string folder)
     {
         // The version still floats, but only up to the version whose dependencies are in the local cache.
-        var add = GettingStarted.Replace("'10.*'", $"'{VersionOf("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
+        var add = GettingStarted.Replace("'10.*'", $"'{GetVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
             .Split('\n').Where(line => line.StartsWith("dotnet add package ", StringComparison.Ordinal));
         await clone.RunAsync(folder, string.Join(" && ", add.Prepend("dotnet new web --no-restore")));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Walkthrough.Parse(GettingStarted).Programs[^1]);
@@ -65,15 +65,15 @@ public sealed partial class FinishedShopTests(PackedClone clone)
                 <Using Include="Xunit" />
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
                 <ProjectReference Include="../Shop/Shop.csproj" />
-                <PackageReference Include="xunit.v3" Version="{VersionOf("xunit.v3")}" />
-                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="{VersionOf("Microsoft.AspNetCore.Mvc.Testing")}" />
+                <PackageReference Include="xunit.v3" Version="{GetVersion("xunit.v3")}" />
+                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="{GetVersion("Microsoft.AspNetCore.Mvc.Testing")}" />
               </ItemGroup>
             </Project>
             """);
         await clone.RunAsync(folder, "dotnet add package RedisLocking.Testing");
     }
 
-    private static string VersionOf(string package) => XDocument.Parse(RepositoryFiles.Read("Directory.Packages.props")).Descendants("PackageVersion")
+    private static string GetVersion(string package) => XDocument.Parse(RepositoryFiles.Read("Directory.Packages.props")).Descendants("PackageVersion")
         .Single(element => element.Attribute("Include")?.Value == package).Attribute("Version")!.Value;
 
     [GeneratedRegex("`(?<name>[A-Za-z.]+)`", RegexOptions.ExplicitCapture)]

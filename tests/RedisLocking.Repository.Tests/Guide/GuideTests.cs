@@ -12,7 +12,7 @@ public sealed class GuideTests
         Pages.Where(page => Path.GetFileNameWithoutExtension(page) is not ("getting-started" or "concepts" or "troubleshooting"));
 
     [Fact]
-    public void The_messages_of_troubleshooting_are_those_of_the_product()
+    public void Troubleshooting_page_quotes_existing_messages()
     {
         var sources = string.Concat(RepositoryFiles.Find("src", "*.cs").Select(RepositoryFiles.Read));
 

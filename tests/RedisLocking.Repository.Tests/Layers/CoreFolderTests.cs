@@ -10,13 +10,13 @@ public sealed partial class CoreFolderTests
 
     /// <summary>The next test relies on this: a project can't use a type without importing the namespace of its folder.</summary>
     [Fact]
-    public void Each_namespace_follows_its_folder() => RepositoryFiles.Find(Folder, "*.cs")
+    public void Core_namespaces_match_their_folders() => RepositoryFiles.Find(Folder, "*.cs")
         .Where(file => !RepositoryFiles.Read(file).Contains(
             $"namespace {file["src/".Length..file.LastIndexOf('/')].Replace('/', '.')};", StringComparison.Ordinal))
         .ShouldBeEmpty();
 
     [Fact]
-    public void Each_folder_is_used_by_the_projects_that_the_architecture_names()
+    public void Core_folders_are_used_by_exactly_the_documented_projects()
     {
         var used = from file in RepositoryFiles.Find("src", "*.cs")
                    where !file.StartsWith(Folder, StringComparison.Ordinal)

@@ -10,7 +10,7 @@ public sealed class FlowStateTests
     private static readonly string[] Projects = ["Abstractions", "Core", "AspNetCore", "MediatR", "EntityFrameworkCore"];
 
     [Fact]
-    public void Only_three_types_keep_state_in_the_flow() => Projects
+    public void Only_three_types_use_AsyncLocal_state() => Projects
         .SelectMany(project => RepositoryFiles.Find($"src/RedisLocking.{project}/", "*.cs"))
         .SelectMany(file => RepositoryFiles.Read(file).Split("AsyncLocal<").Skip(1).Select(_ => Path.GetFileName(file)))
         .ShouldBe(["LockLeaseAccessor.cs", "FlowEntry.cs", "RunningRequest.Flow.cs"], ignoreOrder: true);

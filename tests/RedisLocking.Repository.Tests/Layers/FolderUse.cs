@@ -1,7 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>Represents a line in one folder that uses a type from another folder.</summary>
-internal sealed record FolderUse(string From, string To, string Place)
+internal sealed record FolderUse(string From, string To, string Location)
 {
-    public override string ToString() => $"{Place}: {From} uses {To}";
+    public override string ToString() => $"{Location}: {From} uses {To}";
 }

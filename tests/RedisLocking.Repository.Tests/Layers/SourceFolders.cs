@@ -39,7 +39,7 @@ internal sealed class SourceFolders
             RuntimeReferences.ByName.Where(reference => reference.Key != assembly).Select(reference => reference.Value),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
         _typeUses = new(() => [.. _compilation.SyntaxTrees.SelectMany(FindTypeUses)]);
-        Names = files.Keys.Select(FolderOf).ToHashSet();
+        Names = files.Keys.Select(GetFolder).ToHashSet();
     }
 
     public IReadOnlySet<string> Names { get; }
@@ -57,8 +57,8 @@ internal sealed class SourceFolders
     {
         var uses =
             from use in TypeUses
-            let user = FolderOf(use.File)
-            let declared = use.Type.DeclaringSyntaxReferences.Select(part => FolderOf(part.SyntaxTree.FilePath)).ToHashSet()
+            let user = GetFolder(use.File)
+            let declared = use.Type.DeclaringSyntaxReferences.Select(part => GetFolder(part.SyntaxTree.FilePath)).ToHashSet()
             where !declared.Contains(user)
             from used in declared
             select new FolderUse(user, used, $"{use.File}:{use.Line}");
@@ -82,17 +82,17 @@ internal sealed class SourceFolders
         return
             from node in tree.GetRoot().DescendantNodes()
             where node is SimpleNameSyntax or BaseObjectCreationExpressionSyntax
-            from type in TypesBehind(model.GetSymbolInfo(node).Symbol)
+            from type in GetReferencedTypes(model.GetSymbolInfo(node).Symbol)
             select new TypeUse(tree.FilePath, node.GetLocation().GetLineSpan().StartLinePosition.Line + 1, type);
     }
 
-    private static IEnumerable<INamedTypeSymbol> TypesBehind(ISymbol? symbol) => symbol switch
+    private static IEnumerable<INamedTypeSymbol> GetReferencedTypes(ISymbol? symbol) => symbol switch
     {
-        INamedTypeSymbol named => [named.OriginalDefinition, .. named.TypeArguments.SelectMany(TypesBehind)],
-        IArrayTypeSymbol array => TypesBehind(array.ElementType),
+        INamedTypeSymbol named => [named.OriginalDefinition, .. named.TypeArguments.SelectMany(GetReferencedTypes)],
+        IArrayTypeSymbol array => GetReferencedTypes(array.ElementType),
         { ContainingType: { } type } => [type.OriginalDefinition],
         _ => [],
     };
 
-    private static string FolderOf(string path) => path.IndexOf('/') is > 0 and var end ? path[..end] : Root;
+    private static string GetFolder(string path) => path.IndexOf('/') is > 0 and var end ? path[..end] : Root;
 }

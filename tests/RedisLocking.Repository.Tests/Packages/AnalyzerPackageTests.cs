@@ -6,7 +6,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 public sealed class AnalyzerPackageTests(PackedClone clone)
 {
     [Fact]
-    public async Task A_project_that_installs_only_the_ASP_NET_Core_package_sees_its_mistakes()
+    public async Task Installing_only_the_ASP_NET_Core_package_enables_the_analyzers()
     {
         var output = await clone.BuildAsync("RedisLocking.AspNetCore", "Microsoft.NET.Sdk.Web",
             """
@@ -32,7 +32,7 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
     }
 
     [Fact]
-    public async Task A_project_that_installs_only_the_MediatR_package_sees_its_mistakes()
+    public async Task Installing_only_the_MediatR_package_enables_the_analyzers()
     {
         var output = await clone.BuildAsync("RedisLocking.MediatR", "Microsoft.NET.Sdk",
             """
@@ -50,7 +50,7 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
     }
 
     [Fact]
-    public async Task The_package_has_the_analyzers_their_fixes_and_the_page_about_them()
+    public async Task Abstractions_package_contains_the_analyzers_and_their_code_fixes_and_documentation()
     {
         await using var package = clone.Open("RedisLocking.Abstractions");
         var files = package.Entries.Select(entry => entry.FullName).ToList();

@@ -6,7 +6,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 internal static class CommandLine
 {
     // Commands normally take seconds. This timeout allows for a busy machine.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs a command that must succeed.</summary>
     /// <returns>The output of the command.</returns>
@@ -34,7 +34,7 @@ internal static class CommandLine
         var errors = process.StandardError.ReadToEndAsync();
         try
         {
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(CommandTimeout);
         }
         catch (TimeoutException)
         {

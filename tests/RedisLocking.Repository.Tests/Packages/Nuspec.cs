@@ -11,7 +11,7 @@ internal sealed class Nuspec(XDocument document)
         Elements("dependency").ToDictionary(dependency => (string)dependency.Attribute("id")!, dependency => (string)dependency.Attribute("version")!);
 
     /// <summary>Gets the RedisLocking dependencies whose analyzers are excluded, which is the NuGet default.</summary>
-    public IEnumerable<string> CutOffFromAnalyzers =>
+    public IEnumerable<string> DependenciesWithoutAnalyzers =>
         Elements("dependency")
             .Where(dependency => ((string?)dependency.Attribute("exclude"))?.Contains("Analyzers", StringComparison.Ordinal) is true)
             .Select(dependency => (string)dependency.Attribute("id")!)

@@ -26,7 +26,7 @@ public sealed class PackageReadmeTests
 
     [Theory]
     [MemberData(nameof(Packages))]
-    public void Its_links_are_absolute_and_lead_to_pages_of_this_repository(string package)
+    public void Package_readme_links_are_absolute_and_refer_to_existing_pages(string package)
     {
         MarkdownPage.Parse("README.md", Read(package)).Links.ShouldAllBe(link => link.StartsWith(ProjectAddress, StringComparison.Ordinal));
 

@@ -17,7 +17,7 @@ public sealed class PackageTests(PackedClone clone)
     public static TheoryData<string> Tools => [.. PackedProjects.All.Where(project => project.IsTool).Select(project => project.Name)];
 
     [Fact]
-    public void One_command_makes_every_package_without_a_warning()
+    public void Pack_command_creates_every_package_without_warnings()
     {
         clone.PackOutput.ShouldNotContain("warning");
         clone.Packages.GetFiles("*.nupkg").Select(file => file.Name)
@@ -26,7 +26,7 @@ public sealed class PackageTests(PackedClone clone)
 
     [Theory]
     [MemberData(nameof(Packages))]
-    public async Task A_package_introduces_itself(string package)
+    public async Task Package_has_its_readme_and_icon_and_metadata(string package)
     {
         await using var archive = clone.Open(package);
         Files(archive).ShouldContain("icon.png");
@@ -46,7 +46,7 @@ public sealed class PackageTests(PackedClone clone)
 
     [Theory]
     [MemberData(nameof(Libraries))]
-    public async Task A_library_brings_its_documentation_its_symbols_and_what_it_references(string package)
+    public async Task Library_package_includes_its_documentation_and_symbols_and_dependencies(string package)
     {
         var project = Project(package);
         await using var archive = clone.Open(package);
@@ -55,24 +55,24 @@ public sealed class PackageTests(PackedClone clone)
         clone.Packages.GetFiles($"{package}.{PackedClone.Version}.snupkg").ShouldHaveSingleItem();
 
         var nuspec = await Nuspec.ReadAsync(archive);
-        nuspec.CutOffFromAnalyzers.ShouldBeEmpty();
+        nuspec.DependenciesWithoutAnalyzers.ShouldBeEmpty();
         nuspec.Dependencies.Keys.ShouldBe(project.ReferencedProjects().Concat(project.ReferencedPackages()), ignoreOrder: true);
     }
 
     // NuGet treats a version without brackets as a minimum, and a later version might have different internals.
     [Theory]
     [MemberData(nameof(Libraries))]
-    public async Task A_library_that_uses_internals_of_another_depends_on_exactly_its_version(string package)
+    public async Task Library_that_uses_the_internals_of_another_depends_on_its_exact_version(string package)
     {
         await using var archive = clone.Open(package);
         var dependencies = (await Nuspec.ReadAsync(archive)).Dependencies;
 
         foreach (var other in PackedProjects.All.Where(other => dependencies.ContainsKey(other.Name)))
-            dependencies[other.Name].ShouldBe(ShowsInternalsTo(other, package) ? $"[{PackedClone.Version}]" : PackedClone.Version);
+            dependencies[other.Name].ShouldBe(ExposesInternalsTo(other, package) ? $"[{PackedClone.Version}]" : PackedClone.Version);
     }
 
     [Fact]
-    public async Task The_libraries_accept_the_least_client_that_the_repository_names()
+    public async Task Library_depends_on_the_minimum_supported_Redis_client_version()
     {
         await using var archive = clone.Open("RedisLocking");
 
@@ -82,16 +82,16 @@ public sealed class PackageTests(PackedClone clone)
 
     [Theory]
     [MemberData(nameof(Libraries))]
-    public async Task A_library_accepts_every_patch_of_the_packages_of_Microsoft(string package)
+    public async Task Library_accepts_every_patch_version_of_its_Microsoft_dependencies(string package)
     {
         await using var archive = clone.Open(package);
 
-        (await Nuspec.ReadAsync(archive)).Dependencies.ShouldAllBe(one => !one.Key.StartsWith("Microsoft.") || one.Value == "10.0.0");
+        (await Nuspec.ReadAsync(archive)).Dependencies.ShouldAllBe(dependency => !dependency.Key.StartsWith("Microsoft.") || dependency.Value == "10.0.0");
     }
 
     [Theory]
     [MemberData(nameof(Tools))]
-    public async Task A_tool_brings_all_that_it_runs_on_and_nothing_for_developers(string package)
+    public async Task Tool_package_includes_its_dependencies_and_no_development_files(string package)
     {
         var project = Project(package);
         await using var archive = clone.Open(package);
@@ -108,7 +108,7 @@ public sealed class PackageTests(PackedClone clone)
 
     // Other migration tools need the script as a file.
     [Fact]
-    public async Task The_fencing_package_has_the_migration_that_EnsureTableAsync_runs()
+    public async Task Fencing_package_contains_the_script_that_EnsureTableAsync_runs()
     {
         await using var archive = clone.Open("RedisLocking.Fencing");
 
@@ -123,7 +123,7 @@ public sealed class PackageTests(PackedClone clone)
         }
     }
 
-    private static bool ShowsInternalsTo(ProjectFile project, string package) =>
+    private static bool ExposesInternalsTo(ProjectFile project, string package) =>
         project.Items("InternalsVisibleTo").Any(friend => ((string)friend.Attribute("Include")!).Split(';').Contains(package));
 
     private static ProjectFile Project(string package) => PackedProjects.All.Single(project => project.Name == package);

@@ -11,17 +11,17 @@ public sealed class QuickStartTests(PackedClone clone)
 {
     private static readonly ProjectFile Versions = ProjectFile.Read("Directory.Packages.props");
 
-    private static readonly string Least = Versions.Property("LeastStackExchangeRedisVersion")!;
-    private static readonly string Newest = Versions.Property("StackExchangeRedisVersion")!;
+    private static readonly string MinClientVersion = Versions.Property("LeastStackExchangeRedisVersion")!;
+    private static readonly string LatestClientVersion = Versions.Property("StackExchangeRedisVersion")!;
 
     [Fact]
-    public Task In_a_new_application_one_of_ten_equal_requests_is_accepted() => PayTenTimesAsync("Shop", ownClient: null, expectedClient: Least);
+    public Task Quick_start_accepts_one_of_ten_concurrent_requests_in_a_new_application() => PayTenTimesAsync("Shop", ownClient: null, expectedClient: MinClientVersion);
 
     [Fact]
-    public Task In_an_application_on_the_newest_client_too() => PayTenTimesAsync("ShopOnNewest", ownClient: Newest, expectedClient: Newest);
+    public Task Quick_start_works_with_the_latest_Redis_client() => PayTenTimesAsync("ShopOnNewest", ownClient: LatestClientVersion, expectedClient: LatestClientVersion);
 
     [Fact]
-    public Task In_an_application_on_the_oldest_client_that_is_allowed_too() => PayTenTimesAsync("ShopOnOldest", ownClient: Least, expectedClient: Least);
+    public Task Quick_start_works_with_the_minimum_supported_Redis_client() => PayTenTimesAsync("ShopOnOldest", ownClient: MinClientVersion, expectedClient: MinClientVersion);
 
     private async Task PayTenTimesAsync(string name, string? ownClient, string expectedClient)
     {
@@ -29,17 +29,17 @@ public sealed class QuickStartTests(PackedClone clone)
         (await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"))).ShouldContain($"\"StackExchange.Redis/{expectedClient}\"");
 
         await using var redis = await RedisServer.StartAsync();
-        await using var one = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
+        await using var first = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         await using var other = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         // Warm up both processes, because a first request can take longer than the program holds the lock.
-        await Task.WhenAll(one.PayAsync(1), other.PayAsync(2));
+        await Task.WhenAll(first.PayAsync(1), other.PayAsync(2));
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? one : other).PayAsync(42)));
+        var statusCodes = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? first : other).PayAsync(42)));
 
-        answers.ShouldBe([HttpStatusCode.OK, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
+        statusCodes.ShouldBe([HttpStatusCode.OK, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
 
         await redis.KillAsync();
-        (await one.PayAsync(42)).ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await first.PayAsync(42)).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
     /// <summary>Creates and builds the application.</summary>

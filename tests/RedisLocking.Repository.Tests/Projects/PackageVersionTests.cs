@@ -15,7 +15,7 @@ public sealed partial class PackageVersionTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void A_project_names_packages_and_no_versions(string path)
+    public void Project_references_packages_without_versions(string path)
     {
         var project = ProjectFile.Read(path);
 
@@ -26,14 +26,14 @@ public sealed partial class PackageVersionTests
     }
 
     [Fact]
-    public void Every_pin_is_one_exact_version() =>
+    public void Every_package_is_pinned_to_an_exact_version() =>
         Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
             .ShouldAllBe(pin => Exact().IsMatch(pin.Value));
 
     [Theory]
     [InlineData("LeastStackExchangeRedisVersion")]
     [InlineData("StackExchangeRedisVersion")]
-    public void The_client_has_one_exact_version_for_libraries_and_one_for_applications(string property) =>
+    public void Redis_client_has_exact_versions_for_libraries_and_for_applications(string property) =>
         Exact().IsMatch(ProjectFile.Read("Directory.Packages.props").Property(property)!).ShouldBeTrue();
 
     [GeneratedRegex(@"^\d+(\.\d+){1,3}$", RegexOptions.NonBacktracking)]

@@ -38,7 +38,7 @@ public sealed class ProjectReferenceTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void A_project_references_only_what_its_row_allows(string path)
+    public void Project_has_only_allowed_project_references(string path)
     {
         var project = ProjectFile.Read(path);
 
@@ -54,7 +54,7 @@ public sealed class ProjectReferenceTests
 
     // Any additional dependency would also be added to every adapter.
     [Fact]
-    public void The_core_needs_only_the_abstractions_of_hosting()
+    public void Core_depends_only_on_the_hosting_abstractions_package()
     {
         var core = ProjectFile.Read("src/RedisLocking.Core/RedisLocking.Core.csproj");
 

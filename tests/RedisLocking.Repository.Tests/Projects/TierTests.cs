@@ -34,7 +34,7 @@ public sealed partial class TierTests
     }
 
     [Fact]
-    public void The_first_two_tiers_neither_measure_time_nor_depend_on_a_delay()
+    public void Unit_and_Redis_tiers_do_not_measure_time_or_use_real_delays()
     {
         var waits =
             from source in Sources

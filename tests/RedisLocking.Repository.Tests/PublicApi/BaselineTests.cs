@@ -11,13 +11,13 @@ public sealed class BaselineTests
     // Without a baseline, 'dotnet pack' compares nothing and succeeds.
     [Fact]
     public void Every_library_with_a_shipped_API_has_a_baseline() =>
-        RepositoryFiles.Find(Folder, "baseline.nupkg").Select(LibraryOf).ShouldBe(
-            RepositoryFiles.Find(Folder, "PublicAPI.Shipped.txt").Where(file => RepositoryFiles.Read(file).Trim() != "#nullable enable").Select(LibraryOf),
+        RepositoryFiles.Find(Folder, "baseline.nupkg").Select(GetLibraryName).ShouldBe(
+            RepositoryFiles.Find(Folder, "PublicAPI.Shipped.txt").Where(file => RepositoryFiles.Read(file).Trim() != "#nullable enable").Select(GetLibraryName),
             ignoreOrder: true);
 
     [Fact]
-    public void Every_folder_belongs_to_a_package() =>
-        RepositoryFiles.Find(Folder, "*").Select(LibraryOf).Except(PackedProjects.All.Select(project => project.Name)).ShouldBeEmpty();
+    public void Every_API_baseline_folder_belongs_to_a_package() =>
+        RepositoryFiles.Find(Folder, "*").Select(GetLibraryName).Except(PackedProjects.All.Select(project => project.Name)).ShouldBeEmpty();
 
-    private static string LibraryOf(string file) => file.Split('/')[2];
+    private static string GetLibraryName(string file) => file.Split('/')[2];
 }

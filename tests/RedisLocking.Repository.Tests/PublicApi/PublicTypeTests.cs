@@ -14,7 +14,7 @@ public sealed class PublicTypeTests
 
     [Theory]
     [MemberData(nameof(Assemblies))]
-    public void No_public_class_is_open_to_derivation(string assembly)
+    public void Public_classes_are_sealed_or_static(string assembly)
     {
         var types = ProductAssembly.PublicTypes(assembly).ToList();
         var exceptionBases = types.Where(IsException).Select(type => type.BaseType!.ToDisplayString());
@@ -32,7 +32,7 @@ public sealed class PublicTypeTests
     [InlineData("public interface IThing;", false)]
     [InlineData("public readonly struct Value;", false)]
     [InlineData("class Inside;", false)]
-    public void IsOpen_EachKindOfType_OnlyAPublicClassThatCanBeDerivedFrom(string declaration, bool open)
+    public void Only_inheritable_public_classes_are_reported_as_open(string declaration, bool open)
     {
         var compilation = CSharpCompilation.Create(
             "MadeUp", [CSharpSyntaxTree.ParseText(declaration)], RuntimeReferences.ByName.Values);

@@ -16,7 +16,7 @@ public sealed class JoinedScriptTests
         + "--ignore '2..' '31.' '4..' '6..'";
 
     [Fact]
-    public void The_variants_of_scripts_are_checked_too()
+    public void Script_variants_are_included_in_the_checks()
     {
         var acquires = JoinedScripts.All.Where(script => script.Name == "Mutexes/acquire.lua").ToList();
 

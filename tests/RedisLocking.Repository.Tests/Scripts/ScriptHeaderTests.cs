@@ -10,7 +10,7 @@ public sealed class ScriptHeaderTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void A_script_says_what_it_is_given_and_what_it_answers(string path) =>
+    public void Script_header_documents_its_inputs_and_result(string path) =>
         Missing(RepositoryFiles.Read(path)).ShouldBeEmpty();
 
     [Theory]
@@ -18,7 +18,7 @@ public sealed class ScriptHeaderTests
     [InlineData("-- Ends it.\n--\n-- KEYS[1]  the lock\nreturn 1\n-- ARGV     none\n-- Returns  1\n", "ARGV, Returns")]
     [InlineData("-- KEYS[1]  the lock\n-- ARGV     none\n-- Returns  1\nreturn 1\n", "its purpose")]
     [InlineData("return 1\n", "its purpose, KEYS, ARGV, Returns")]
-    public void Missing_EachHeader_NamesThePartsThatAreNotThere(string script, string missing) =>
+    public void Missing_script_header_sections_are_reported(string script, string missing) =>
         string.Join(", ", Missing(script)).ShouldBe(missing);
 
     private static IEnumerable<string> Missing(string script)

@@ -16,14 +16,14 @@ public sealed class ApiKeyTests
     private static readonly NewApiKey Orders = NewApiKey.Create();
 
     [Fact]
-    public async Task Without_a_key_or_with_a_wrong_one_nothing_is_answered_but_probes()
+    public async Task Requests_without_a_valid_key_get_401_except_for_health_probes()
     {
         await using var service = await StartAsync();
         using var wrong = service.Http.With(NewApiKey.Create().Key);
 
         foreach (var client in new[] { service.Http, wrong })
         {
-            foreach (var answer in new[]
+            foreach (var response in new[]
             {
                 await client.PostAsync("/v1/locks/a"),
                 await client.GetAsync("/v1/locks"),
@@ -33,9 +33,9 @@ public sealed class ApiKeyTests
                 await client.PutAsync("/v1/leases/a"),
             })
             {
-                answer.Status.ShouldBe(HttpStatusCode.Unauthorized);
-                answer.Problem.ShouldBe("unauthorized");
-                answer.Headers["WWW-Authenticate"].ShouldStartWith("Bearer");
+                response.Status.ShouldBe(HttpStatusCode.Unauthorized);
+                response.Problem.ShouldBe("unauthorized");
+                response.Headers["WWW-Authenticate"].ShouldStartWith("Bearer");
             }
         }
 
@@ -46,35 +46,35 @@ public sealed class ApiKeyTests
     }
 
     [Fact]
-    public async Task A_key_may_do_what_its_scopes_say()
+    public async Task Key_allows_only_the_lock_operations_in_its_scopes()
     {
         await using var service = await StartAsync();
         using var locker = service.Http.With(Locker.Key);
         using var reader = service.Http.With(Reader.Key);
         using var admin = service.Http.With(Admin.Key);
 
-        var granted = await locker.PostAsync("/v1/locks/a");
-        granted.Status.ShouldBe(HttpStatusCode.Created);
+        var acquired = await locker.PostAsync("/v1/locks/a");
+        acquired.Status.ShouldBe(HttpStatusCode.Created);
         (await locker.GetAsync("/v1/locks")).Status.ShouldBe(HttpStatusCode.Forbidden);
         (await locker.DeleteAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Forbidden);
 
-        var refused = await reader.PostAsync("/v1/locks/b");
-        refused.Status.ShouldBe(HttpStatusCode.Forbidden);
-        refused.Problem.ShouldBe("forbidden");
-        refused["detail"].ShouldBe("This operation requires an API key with the scope lock. The key 'reader' has read.");
-        (await reader.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.Forbidden);
+        var rejected = await reader.PostAsync("/v1/locks/b");
+        rejected.Status.ShouldBe(HttpStatusCode.Forbidden);
+        rejected.Problem.ShouldBe("forbidden");
+        rejected["detail"].ShouldBe("This operation requires an API key with the scope lock. The key 'reader' has read.");
+        (await reader.DeleteAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.Forbidden);
         (await reader.GetAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.OK);
 
         (await admin.GetAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.OK);
         var forced = await admin.DeleteAsync("/v1/locks/a");
         forced.Status.ShouldBe(HttpStatusCode.OK);
-        forced.Token.ShouldBeGreaterThan(granted.Token);
-        (await locker.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
+        forced.Token.ShouldBeGreaterThan(acquired.Token);
+        (await locker.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
         (await admin.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(forced.Token);
     }
 
     [Fact]
-    public async Task A_key_with_prefixes_knows_no_other_locks()
+    public async Task Prefixed_key_cannot_access_locks_outside_its_prefix()
     {
         await using var service = await StartAsync();
         using var orders = service.Http.With(Orders.Key);
@@ -83,7 +83,7 @@ public sealed class ApiKeyTests
         await admin.PostAsync("/v1/locks/order:1");
 
         (await orders.PostAsync("/v1/locks/order:2")).Status.ShouldBe(HttpStatusCode.Created);
-        foreach (var answer in new[]
+        foreach (var response in new[]
                  {
                      await orders.PostAsync("/v1/locks/invoice:2"),
                      await orders.GetAsync("/v1/locks/invoice:1"),
@@ -91,7 +91,7 @@ public sealed class ApiKeyTests
                      await orders.DeleteAsync("/v1/locks/invoice:1"),
                      await orders.GetAsync(other.Lease), await orders.PutAsync(other.Lease), await orders.DeleteAsync(other.Lease),
                  })
-            answer.Status.ShouldBe(HttpStatusCode.Forbidden);
+            response.Status.ShouldBe(HttpStatusCode.Forbidden);
         var seen = await orders.GetAsync("/v1/locks");
         seen.Text.ShouldContain("order:1");
         seen.Text.ShouldNotContain("invoice");
@@ -99,11 +99,11 @@ public sealed class ApiKeyTests
     }
 
     [Fact]
-    public async Task Outside_of_Development_the_service_does_not_start_open_by_mistake()
+    public async Task Startup_fails_in_Production_without_keys_or_AllowAnonymous()
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Production", []));
-        refused.Message.ShouldContain("create-key");
-        refused.Message.ShouldContain("AllowAnonymous");
+        var rejected = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Production", []));
+        rejected.Message.ShouldContain("create-key");
+        rejected.Message.ShouldContain("AllowAnonymous");
 
         await using var open = await TestService.StartAsync("Production", ["Service:AllowAnonymous=true"]);
         (await open.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
@@ -119,16 +119,16 @@ public sealed class ApiKeyTests
     [InlineData("Service:MaxWaiting=0", "Service:MaxWaiting must be")]
     [InlineData("Service:RequestsPerSecond=0", "Service:RequestsPerSecond must be")]
     [InlineData("Service:DrainDelay=1.00:00:00", "Service:DrainDelay must be")]
-    public async Task A_setting_that_is_wrong_stops_the_start(string setting, string expected)
+    public async Task Startup_fails_with_an_invalid_service_setting(string setting, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(
+        var rejected = await Should.ThrowAsync<OptionsValidationException>(
             () => TestService.StartAsync("Production", [.. Settings("locker", Locker, "lock"), setting]));
-        refused.Message.ShouldContain(expected);
+        rejected.Message.ShouldContain(expected);
     }
 
     [Fact]
     [Tier.System]
-    public async Task Keys_from_a_file_are_read_again_and_a_wrong_file_changes_nothing()
+    public async Task Keys_file_is_reloaded_and_an_invalid_file_is_ignored()
     {
         var directory = Directory.CreateTempSubdirectory();
         try

@@ -17,46 +17,46 @@ public sealed class ElectionAccessTests
     [InlineData("read", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden, HttpStatusCode.OK)]
     [InlineData("lock", HttpStatusCode.Created, HttpStatusCode.NoContent, HttpStatusCode.Forbidden)]
     [InlineData("admin", HttpStatusCode.Created, HttpStatusCode.NoContent, HttpStatusCode.OK)]
-    public async Task A_key_leads_and_looks_as_its_scope_says(string? scope, HttpStatusCode leads, HttpStatusCode proclaims, HttpStatusCode looks)
+    public async Task Key_allows_only_the_election_operations_in_its_scope(string? scope, HttpStatusCode campaignStatus, HttpStatusCode proclaimStatus, HttpStatusCode readStatus)
     {
         await using var service = await StartAsync();
-        using var admin = service.Http.With(KeyOf("admin"));
+        using var admin = service.Http.With(GetKey("admin"));
         var elected = await admin.PostAsync("/v1/elections/billing", new { value = "a" });
-        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.With(KeyOf(scope));
+        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.With(GetKey(scope));
 
-        (await client.PostAsync("/v1/elections/other", new { value = "b" })).Status.ShouldBe(leads);
-        (await client.PutAsync(elected.Lease + "/value", new { value = "b" })).Status.ShouldBe(proclaims);
-        (await client.GetAsync("/v1/elections/billing")).Status.ShouldBe(looks);
-        if (looks == HttpStatusCode.OK)
+        (await client.PostAsync("/v1/elections/other", new { value = "b" })).Status.ShouldBe(campaignStatus);
+        (await client.PutAsync(elected.Lease + "/value", new { value = "b" })).Status.ShouldBe(proclaimStatus);
+        (await client.GetAsync("/v1/elections/billing")).Status.ShouldBe(readStatus);
+        if (readStatus == HttpStatusCode.OK)
             await (await client.ObserveAsync("billing")).DisposeAsync();
         else
-            (await client.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"))).Status.ShouldBe(looks);
+            (await client.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"))).Status.ShouldBe(readStatus);
     }
 
     [Fact]
-    public async Task A_key_with_prefixes_knows_no_other_elections()
+    public async Task Prefixed_key_cannot_access_elections_outside_its_prefix()
     {
         await using var service = await StartAsync();
-        using var admin = service.Http.With(KeyOf("admin"));
+        using var admin = service.Http.With(GetKey("admin"));
         using var orders = service.Http.With(Orders.Key);
         var others = await admin.PostAsync("/v1/elections/billing", new { value = "a" });
 
         (await orders.PostAsync("/v1/elections/order:leader", new { value = "a" })).Status.ShouldBe(HttpStatusCode.Created);
-        foreach (var answer in new[]
+        foreach (var response in new[]
                  {
                      await orders.PostAsync("/v1/elections/invoice:leader", new { value = "a" }),
                      await orders.PutAsync(others.Lease + "/value", new { value = "b" }),
                      await orders.GetAsync("/v1/elections/billing"), await orders.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream")),
                  })
-            (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"));
+            (response.Status, response.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"));
         (await admin.GetAsync("/v1/elections/billing"))["value"].ShouldBe("a");
     }
 
-    private static string KeyOf(string scope) => Keys.Single(one => one.Scope == scope).Key.Key;
+    private static string GetKey(string scope) => Keys.Single(entry => entry.Scope == scope).Key.Key;
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Keys.SelectMany((one, index) => Settings(one.Scope, one.Key, one.Scope, index)), .. Settings("orders", Orders, "lock", Keys.Length),
+        .. Keys.SelectMany((entry, index) => Settings(entry.Scope, entry.Key, entry.Scope, index)), .. Settings("orders", Orders, "lock", Keys.Length),
         $"Service:ApiKeys:{Keys.Length}:Scopes:1=read", $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
     ]);
 

@@ -18,8 +18,8 @@ public sealed class KeysFileTests
     public void A_file_with_a_byte_order_mark_is_read(string encoding) => Read(Right, Encoding.GetEncoding(encoding)).Keys.ShouldHaveSingleItem().Prefixes.ShouldBe(["müller:"]);
 
     [Fact]
-    public void A_file_in_Windows_1252_is_refused_because_a_prefix_would_fit_nothing() =>
-        Read(Right, Encoding.Latin1).Mistake.ShouldBe("The file is not UTF-8 at line 1. Save it as UTF-8 instead of ANSI or Windows-1252.");
+    public void Keys_file_in_Windows_1252_is_rejected() =>
+        Read(Right, Encoding.Latin1).Error.ShouldBe("The file is not UTF-8 at line 1. Save it as UTF-8 instead of ANSI or Windows-1252.");
 
     [Fact]
     public void Comments_trailing_commas_and_other_letter_case_are_read() =>
@@ -46,10 +46,10 @@ public sealed class KeysFileTests
     [InlineData("", "The file is no valid JSON at line 1, character 1: it ends too early.")]
     [InlineData("{\n  \"ApiKeys\": [}", "The file is no valid JSON at line 2, character 15: '}' is not expected there.")]
     [InlineData("{'ApiKeys': []}", "texts and names need straight double quotes")]
-    public void A_wrong_file_is_refused_and_the_mistake_is_named(string text, string expected) => KeysFile.Parse(text).Mistake.ShouldNotBeNull().ShouldContain(expected);
+    public void Invalid_keys_file_is_rejected_with_a_specific_error(string text, string expected) => KeysFile.Parse(text).Error.ShouldNotBeNull().ShouldContain(expected);
 
     [Fact]
-    public async Task A_wrong_file_changes_nothing_and_the_mistake_is_shown_to_administrators()
+    public async Task Invalid_keys_file_is_ignored_and_reported_to_administrators()
     {
         var (locker, admin) = (NewApiKey.Create(), NewApiKey.Create());
         var file = Path.GetTempFileName();
@@ -85,12 +85,12 @@ public sealed class KeysFileTests
     [InlineData("""["order:*"]""", "Use 'order:' to match all names that start with it")]
     [InlineData("""["order:,cart:"]""", "Specify each prefix as a separate element")]
     [InlineData("""[]""", "may use all names, because its list of prefixes is empty")]
-    public void What_is_probably_not_meant_is_a_doubt(string prefixes, string expected)
+    public void Suspicious_prefix_produces_a_warning(string prefixes, string expected)
     {
         var file = KeysFile.Parse(Keys("sha256:" + new string('0', 64), $",\"Prefixes\":{prefixes}"));
 
-        file.Mistake.ShouldBeNull();
-        ApiKey.FindDoubts(file.Keys).ShouldHaveSingleItem().ShouldContain(expected);
+        file.Error.ShouldBeNull();
+        ApiKey.FindWarnings(file.Keys).ShouldHaveSingleItem().ShouldContain(expected);
     }
 
     private static string Keys(string hash, string more) => $$"""{"ApiKeys":[{"Name":"one","Hash":"{{hash}}","Scopes":["lock"]{{more}}}]}""";

@@ -22,31 +22,31 @@ public sealed class StoreAccessTests
     [InlineData("store-read", HttpStatusCode.OK, HttpStatusCode.Forbidden)]
     [InlineData("store", HttpStatusCode.OK, HttpStatusCode.OK)]
     [InlineData("admin", HttpStatusCode.OK, HttpStatusCode.OK)]
-    public async Task A_key_reads_and_changes_values_as_its_scope_says(string? scope, HttpStatusCode reads, HttpStatusCode changes)
+    public async Task Key_allows_only_the_value_operations_in_its_scope(string? scope, HttpStatusCode readStatus, HttpStatusCode writeStatus)
     {
         await using var service = await StartAsync();
-        using var admin = service.Http.With(KeyOf("admin"));
+        using var admin = service.Http.With(GetKey("admin"));
         await admin.PutAsync("/v1/kv/a", 1, IsNew);
-        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.With(KeyOf(scope));
+        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.With(GetKey(scope));
 
-        foreach (var answer in new[] { await client.GetAsync("/v1/kv/a"), await client.GetAsync("/v1/sequences/a") })
-            answer.Status.ShouldBe(reads);
-        foreach (var answer in new[]
+        foreach (var result in new[] { await client.GetAsync("/v1/kv/a"), await client.GetAsync("/v1/sequences/a") })
+            result.Status.ShouldBe(readStatus);
+        foreach (var result in new[]
                  {
                      await client.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" } } }), await client.PostAsync("/v1/sequences/a"),
                      await client.PutAsync("/v1/sequences/a", new { next = 5 }), await client.PatchAsync("/v1/sequences/a", new { add = 1 }),
                  })
-            answer.Status.ShouldBe(changes);
-        foreach (var (answer, done) in new[]
+            result.Status.ShouldBe(writeStatus);
+        foreach (var (result, successStatus) in new[]
         {
             (await client.PutAsync("/v1/kv/b", 1, IsNew), HttpStatusCode.Created),
             (await client.DeleteAsync("/v1/kv/a", ("If-Match", "*")), HttpStatusCode.NoContent),
         })
-            answer.Status.ShouldBe(changes == HttpStatusCode.OK ? done : changes);
+            result.Status.ShouldBe(writeStatus == HttpStatusCode.OK ? successStatus : writeStatus);
     }
 
     [Fact]
-    public async Task A_key_with_prefixes_knows_no_other_values_groups_and_sequences()
+    public async Task Prefixed_key_cannot_access_values_groups_or_sequences_outside_its_prefix()
     {
         await using var service = await StartAsync();
         using var orders = service.Http.With(Orders.Key);
@@ -63,7 +63,7 @@ public sealed class StoreAccessTests
         // The last key starts with the allowed prefix, but belongs to a group outside it.
         foreach (var key in new[] { "invoice:1", "{invoice:1}:line", "order:{invoice:1}" })
         {
-            foreach (var answer in new[]
+            foreach (var result in new[]
                      {
                          await orders.GetAsync($"/v1/kv/{key}"),
                          await orders.PutAsync($"/v1/kv/{key}", 1, IsNew),
@@ -72,10 +72,10 @@ public sealed class StoreAccessTests
                          await ExecuteAsync(orders, new { op = "transaction", transaction = new { @else = new[] { new { op = "delete", key } } } }),
                          await orders.PostAsync("/v1/kv", new { compare = new[] { new { target = "version", key, @operator = "equal", operand = 0 } } }),
                      })
-                (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"), key);
+                (result.Status, result.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"), key);
         }
 
-        foreach (var answer in new[]
+        foreach (var result in new[]
                  {
                      await ExecuteAsync(orders, new { op = "group", key = "invoice:1" }),
                      await orders.GetAsync("/v1/sequences/invoice"),
@@ -83,7 +83,7 @@ public sealed class StoreAccessTests
                      await orders.PostAsync(
                          "/v1/kv", new { compare = new[] { new { target = "group", key = "invoice:1", @operator = "equal", operand = 0 } } }),
                  })
-            answer.Status.ShouldBe(HttpStatusCode.Forbidden);
+            result.Status.ShouldBe(HttpStatusCode.Forbidden);
     }
 
     [Theory]
@@ -101,13 +101,13 @@ public sealed class StoreAccessTests
         response["detail"].ShouldContain("'order:'");
     }
 
-    private static Task<Answer> ExecuteAsync(ServiceClient client, object operation) => client.PostAsync("/v1/kv", new { then = new[] { operation } });
+    private static Task<ServiceResponse> ExecuteAsync(ServiceClient client, object operation) => client.PostAsync("/v1/kv", new { then = new[] { operation } });
 
-    private static string KeyOf(string scope) => Keys.Single(one => one.Scope == scope).Key.Key;
+    private static string GetKey(string scope) => Keys.Single(entry => entry.Scope == scope).Key.Key;
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Keys.SelectMany((one, index) => Settings(one.Scope, one.Key, one.Scope, index)),
+        .. Keys.SelectMany((entry, index) => Settings(entry.Scope, entry.Key, entry.Scope, index)),
         .. Settings("orders", Orders, "store", Keys.Length),
         $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
     ]);

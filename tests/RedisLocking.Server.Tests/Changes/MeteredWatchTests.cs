@@ -13,18 +13,18 @@ public sealed class MeteredWatchTests
     private const int Limit = 8 * 1024 * 1024;
 
     [Fact]
-    public async Task A_listener_that_waits_long_for_memory_reads_its_page_again_and_counts_until_it_ends()
+    public async Task Listener_rereads_its_page_after_a_long_wait_and_holds_memory_until_disposed()
     {
         var store = new InMemoryVersionedStore();
         var time = new FakeTimeProvider();
         await store.History.EnableAsync(new HistoryLimits());
-        var began = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
+        var startPosition = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
         await store.PutAsync("a", new string('a', 100_000));
         using var memory = TestMemory.Create(Limit, time);
         var context = new DefaultHttpContext();
-        var others = await memory.EnterMessageAsync(context, Limit, CancellationToken.None);
+        var others = await memory.ReserveMessageAsync(context, Limit, CancellationToken.None);
         var watch = new MeteredWatch(context, (IRangeHistory)store.History, KeyRange.All, memory, time);
-        var pages = watch.WatchAsync(began, CancellationToken.None).GetAsyncEnumerator();
+        var pages = watch.WatchAsync(startPosition, CancellationToken.None).GetAsyncEnumerator();
         var waiting = pages.MoveNextAsync().AsTask();
 
         time.Advance(TimeSpan.FromSeconds(1));
@@ -33,7 +33,7 @@ public sealed class MeteredWatchTests
 
         (await waiting.WithPatience()).ShouldBeTrue();
         pages.Current.Changes.Select(change => change.Key).ShouldBe(["a", "b"]);
-        var all = memory.EnterMessageAsync(context, Limit, CancellationToken.None).AsTask();
+        var all = memory.ReserveMessageAsync(context, Limit, CancellationToken.None).AsTask();
         all.IsCompleted.ShouldBeFalse();
         await pages.DisposeAsync();
         (await all.WithPatience()).Dispose();

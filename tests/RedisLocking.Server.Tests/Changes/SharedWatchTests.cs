@@ -42,11 +42,11 @@ public sealed class SharedWatchTests
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task A_stream_that_is_read_too_slowly_still_has_each_change_once_and_in_order(string store)
+    public async Task Slow_stream_receives_each_change_once_and_in_order(string store)
     {
         const int changes = 20;
         await using var redis = await RedisServer.StartAsync();
-        await using var service = store == "redis" ? await StartAsync(redis) : await BeginAsync(await TestService.StartAsync());
+        await using var service = store == "redis" ? await StartAsync(redis) : await SeedAsync(await TestService.StartAsync());
         await using var events = await service.Http.FollowAsync("?key=a");
         await using var quick = await service.Http.FollowAsync("?key=a");
 
@@ -66,12 +66,12 @@ public sealed class SharedWatchTests
 
     // Simulates a failover that loses the second change and promotes a server whose clock is behind.
     [Fact]
-    public async Task A_stream_that_has_sent_a_lost_change_says_so_and_ends()
+    public async Task Stream_sends_compacted_and_closes_after_a_delivered_change_is_lost()
     {
         const string backup =
             "for _, key in ipairs({ 'store:{a}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a' }) do ";
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await BeginAsync(await TestService.StartAsync(redis, "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"));
+        await using var service = await SeedAsync(await TestService.StartAsync(redis, "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"));
         await using var events = await service.Http.FollowAsync("?key=a");
         await WriteAsync(service, 1);
         (await NextAsync(events)).ShouldBe("1");
@@ -88,11 +88,11 @@ public sealed class SharedWatchTests
     }
 
     [Fact]
-    public async Task A_busy_value_is_not_read_for_a_stream_of_another_and_does_not_end_its_history()
+    public async Task Stream_neither_reads_nor_is_compacted_by_changes_to_another_key()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(redis.Port);
-        await using var service = await BeginAsync(
+        await using var service = await SeedAsync(
             await TestService.StartAsync(
                 "Development", [$"Redis:ConnectionString={network.Endpoint}", "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"]));
         await service.Http.PutAsync("/v1/changes", new { maxVersions = 1 });
@@ -113,9 +113,9 @@ public sealed class SharedWatchTests
     }
 
     private static async Task<TestService> StartAsync(RedisServer redis) =>
-        await BeginAsync(await TestService.StartAsync(redis, "Store:OperationDeadline=00:00:30"));
+        await SeedAsync(await TestService.StartAsync(redis, "Store:OperationDeadline=00:00:30"));
 
-    private static async Task<TestService> BeginAsync(TestService service)
+    private static async Task<TestService> SeedAsync(TestService service)
     {
         await service.Http.PutAsync("/v1/changes");
         await service.Http.PutAsync("/v1/kv/a", "first", ("If-None-Match", "*"));

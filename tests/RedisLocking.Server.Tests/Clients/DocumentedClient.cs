@@ -7,7 +7,7 @@ internal static class DocumentedClient
 {
     /// <param name="heading">The section.</param>
     /// <param name="language">The language of the fenced code block.</param>
-    public static string Of(string heading, string language)
+    public static string Read(string heading, string language)
     {
         var section = RepositoryRoot.Read("docs/clients.md").Split($"\n## {heading}\n")[1].Split("\n## ")[0];
         return section.Split($"\n```{language}\n")[1].Split("\n```")[0] + "\n";

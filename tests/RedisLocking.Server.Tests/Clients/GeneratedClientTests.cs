@@ -26,7 +26,7 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         """;
 
     [Fact]
-    public async Task A_client_of_openapi_typescript_takes_renews_and_releases_a_lock()
+    public async Task Client_generated_by_openapi_typescript_acquires_renews_and_releases_a_lock()
     {
         await using var service = await TestService.StartAsync(redis.Server);
         using var folder = new WorkFolder();
@@ -34,13 +34,13 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         var generator = Path.Combine(await tools.ModulesAsync(), "openapi-typescript", "bin", "cli.js");
         (await folder.RunAsync("node", [generator, "openapi.json", "--output", "locks.d.ts"])).ShouldSucceed();
 
-        var run = await folder.RunAsync("node", [await tools.CompileTypeScriptAsync(folder, DocumentedClient.Of("Generated clients", "ts"))], service.Address);
+        var run = await folder.RunAsync("node", [await tools.CompileTypeScriptAsync(folder, DocumentedClient.Read("Generated clients", "ts"))], service.Address);
 
         await ShouldHaveHeldAsync(service, run);
     }
 
     [Fact]
-    public async Task A_client_of_Kiota_takes_renews_and_releases_a_lock()
+    public async Task Client_generated_by_Kiota_acquires_renews_and_releases_a_lock()
     {
         await using var service = await TestService.StartAsync(redis.Server);
         using var folder = new WorkFolder();
@@ -63,7 +63,7 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
     {
         run.ShouldSucceed();
         var events = (await service.Http.GetAsync($"/v1/history/{Name}")).Json.GetProperty("events").EnumerateArray().ToList();
-        events.Select(one => one.GetProperty("type").GetString()).ShouldBe(["released", "granted"]);
+        events.Select(lockEvent => lockEvent.GetProperty("type").GetString()).ShouldBe(["released", "granted"]);
         run.Output.ShouldContain($"token {events[1].GetProperty("token").GetInt64()} lasts 60");
         (await service.Http.GetAsync($"/v1/locks/{Name}")).Status.ShouldBe(HttpStatusCode.NotFound);
     }

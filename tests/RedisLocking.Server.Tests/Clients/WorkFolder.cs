@@ -5,7 +5,7 @@ namespace RedisLocking.Server.Tests.Clients;
 /// <summary>Represents a temporary working directory that is deleted on disposal.</summary>
 internal sealed class WorkFolder : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(5);
 
     public string Path { get; } = Directory.CreateTempSubdirectory("redis-locking-client-").FullName;
 
@@ -31,7 +31,7 @@ internal sealed class WorkFolder : IDisposable
         var errors = process.StandardError.ReadToEndAsync();
         try
         {
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(RunTimeout);
             return new Run($"{program} {string.Join(' ', start.ArgumentList)}", process.ExitCode, await output, await errors);
         }
         finally
@@ -47,5 +47,5 @@ internal sealed class WorkFolder : IDisposable
 /// <summary>Represents the exit code and output of a program.</summary>
 internal sealed record Run(string Command, int ExitCode, string Output, string Errors)
 {
-    public void ShouldSucceed(string? what = null) => ExitCode.ShouldBe(0, $"{what}\n{Command}\n{Output}\n{Errors}");
+    public void ShouldSucceed(string? message = null) => ExitCode.ShouldBe(0, $"{message}\n{Command}\n{Output}\n{Errors}");
 }

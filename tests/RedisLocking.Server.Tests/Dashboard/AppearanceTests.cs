@@ -8,29 +8,29 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed class AppearanceTests(DashboardBrowser browser)
 {
     [Fact]
-    public async Task A_phone_never_scrolls_sideways()
+    public async Task Dashboard_does_not_scroll_horizontally_on_a_phone()
     {
         var longest = new string('n', LockName.MaxBytes);
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync(longest, owner: new string('o', 90));
-        await service.AskInVainAsync(longest);
+        await service.AcquireAsync(longest, owner: new string('o', 90));
+        await service.CauseConflictAsync(longest);
         await browser.VisitAsync(service, async page =>
         {
-            foreach (var address in new[] { "", DashboardPage.AddressOf(longest), "#/contention" })
+            foreach (var address in new[] { "", DashboardPage.GetLockAddress(longest), "#/contention" })
             {
                 await page.OpenAsync(address);
                 await Expect(page.Page.GetByRole(AriaRole.Row).Nth(1)).ToBeVisibleAsync();
-                await page.UntilLiveAsync();
+                await page.WaitUntilLiveAsync();
                 (await HiddenWidthAsync(page)).ShouldBe(0, address);
             }
         }, options: Phone());
     }
 
     [Fact]
-    public async Task A_phone_shows_a_lock_as_a_card_that_is_still_a_row_of_a_table()
+    public async Task Phone_layout_shows_a_lock_as_a_card_and_keeps_the_table_roles()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:42", owner: "job-7");
+        await service.AcquireAsync("order:42", owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row("order:42")).ToHaveCSSAsync("display", "grid");
@@ -39,7 +39,7 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task Signing_in_fits_a_phone()
+    public async Task Sign_in_page_fits_a_phone_screen()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
         await browser.VisitAsync(
@@ -49,12 +49,12 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     [Theory]
     [InlineData(ColorScheme.Light, "rgb(244, 246, 248)", "rgb(23, 33, 44)")]
     [InlineData(ColorScheme.Dark, "rgb(16, 21, 27)", "rgb(228, 234, 240)")]
-    public async Task The_page_is_dark_where_its_reader_wants_it(ColorScheme scheme, string ground, string text)
+    public async Task Dashboard_uses_the_preferred_color_scheme(ColorScheme scheme, string background, string text)
     {
         await using var service = await DashboardService.StartOpenAsync();
         await browser.VisitAsync(service, async page =>
         {
-            await Expect(page.Page.Locator("body")).ToHaveCSSAsync("background-color", ground);
+            await Expect(page.Page.Locator("body")).ToHaveCSSAsync("background-color", background);
             await Expect(page.Heading).ToHaveCSSAsync("color", text);
         }, options: new() { ColorScheme = scheme });
     }
@@ -62,15 +62,15 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     [Theory]
     [InlineData(ReducedMotion.Reduce, "0s")]
     [InlineData(ReducedMotion.NoPreference, "1s")]
-    public async Task Nothing_moves_for_who_wants_that(ReducedMotion motion, string duration)
+    public async Task Dashboard_disables_transitions_when_reduced_motion_is_preferred(ReducedMotion motion, string duration)
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:42");
+        await service.AcquireAsync("order:42");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row("order:42")).ToBeVisibleAsync();
-            var moves = await page.Page.Locator(".bar").EvaluateAsync<string>("bar => getComputedStyle(bar, '::before').transitionDuration");
-            moves.ShouldBe(duration);
+            var actualDuration = await page.Page.Locator(".bar").EvaluateAsync<string>("bar => getComputedStyle(bar, '::before').transitionDuration");
+            actualDuration.ShouldBe(duration);
         }, options: new() { ReducedMotion = motion });
     }
 

@@ -12,7 +12,7 @@ public sealed partial class ContrastTests
     private const double ForText = 4.5;
     private const double ForShapes = 3;
 
-    private static readonly Dictionary<string, string[]> Texts = new()
+    private static readonly Dictionary<string, string[]> TextColors = new()
     {
         ["ink"] = ["page", "card", "hover", "badge"],
         ["quiet"] = ["page", "card", "hover"],
@@ -25,7 +25,7 @@ public sealed partial class ContrastTests
         ["on-alarm"] = ["alarm"],
     };
 
-    private static readonly Dictionary<string, string[]> Shapes = new()
+    private static readonly Dictionary<string, string[]> ShapeColors = new()
     {
         ["edge"] = ["page", "card", "hover"],
         ["good"] = ["page", "card", "hover", "badge"],
@@ -34,34 +34,34 @@ public sealed partial class ContrastTests
 
     private static readonly Dictionary<string, (string Light, string Dark)> Colors = ReadColors();
 
-    public static TheoryData<string, string, double> Pairs => [.. Of(Texts, ForText), .. Of(Shapes, ForShapes)];
+    public static TheoryData<string, string, double> Pairs => [.. CreateCases(TextColors, ForText), .. CreateCases(ShapeColors, ForShapes)];
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public void Colors_stand_out_from_their_ground_in_the_light_and_in_the_dark(string color, string ground, double least)
+    public void Colors_meet_the_minimum_contrast_in_light_and_dark_mode(string color, string background, double minContrast)
     {
-        Contrast(Colors[color].Light, Colors[ground].Light).ShouldBeGreaterThanOrEqualTo(least);
-        Contrast(Colors[color].Dark, Colors[ground].Dark).ShouldBeGreaterThanOrEqualTo(least);
+        Contrast(Colors[color].Light, Colors[background].Light).ShouldBeGreaterThanOrEqualTo(minContrast);
+        Contrast(Colors[color].Dark, Colors[background].Dark).ShouldBeGreaterThanOrEqualTo(minContrast);
     }
 
     [Fact]
     public void Contrast_BlackOnWhite_Is21() => Contrast("#000000", "#ffffff").ShouldBe(21, 0.001);
 
-    private static IEnumerable<(string Color, string Ground, double Least)> Of(Dictionary<string, string[]> pairs, double least) =>
-        pairs.SelectMany(pair => pair.Value.Select(ground => (pair.Key, ground, least)));
+    private static IEnumerable<(string Color, string Background, double MinContrast)> CreateCases(Dictionary<string, string[]> pairs, double minContrast) =>
+        pairs.SelectMany(pair => pair.Value.Select(background => (pair.Key, background, minContrast)));
 
-    private static double Contrast(string one, string other)
+    private static double Contrast(string first, string second)
     {
-        var low = Math.Min(Luminance(one), Luminance(other));
-        var high = Math.Max(Luminance(one), Luminance(other));
+        var low = Math.Min(Luminance(first), Luminance(second));
+        var high = Math.Max(Luminance(first), Luminance(second));
         return (high + 0.05) / (low + 0.05);
     }
 
     private static double Luminance(string color)
     {
-        double Channel(int at)
+        double Channel(int offset)
         {
-            var value = int.Parse(color.AsSpan(at, 2), NumberStyles.HexNumber, CultureInfo.InvariantCulture) / 255.0;
+            var value = int.Parse(color.AsSpan(offset, 2), NumberStyles.HexNumber, CultureInfo.InvariantCulture) / 255.0;
             return value <= 0.04045 ? value / 12.92 : Math.Pow((value + 0.055) / 1.055, 2.4);
         }
 
@@ -71,7 +71,7 @@ public sealed partial class ContrastTests
     private static Dictionary<string, (string Light, string Dark)> ReadColors()
     {
         var sheet = Encoding.UTF8.GetString(DashboardAsset.ReadAll().Single(asset => asset.Name == "colors.css").Content.Span);
-        return Declaration().Matches(sheet).ToDictionary(one => one.Groups["name"].Value, one => (one.Groups["light"].Value, one.Groups["dark"].Value));
+        return Declaration().Matches(sheet).ToDictionary(match => match.Groups["name"].Value, match => (match.Groups["light"].Value, match.Groups["dark"].Value));
     }
 
     [GeneratedRegex("--(?<name>[a-z-]+): light-dark\\((?<light>#[0-9a-f]{6}), (?<dark>#[0-9a-f]{6})\\)", RegexOptions.ExplicitCapture)]

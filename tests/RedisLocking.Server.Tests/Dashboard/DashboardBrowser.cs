@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Tests.Dashboard;
 /// <summary>Provides the browser that all dashboard tests share. It starts on first use, and each visit has a new browser context.</summary>
 public sealed class DashboardBrowser : IAsyncDisposable
 {
-    private const int PatienceMilliseconds = 60_000;
+    private const int TimeoutMilliseconds = 60_000;
 
     private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
 
@@ -16,16 +16,16 @@ public sealed class DashboardBrowser : IAsyncDisposable
     internal async Task VisitAsync(DashboardService service, Func<DashboardPage, Task> visit, string address = "", BrowserNewContextOptions? options = null)
     {
         RunningTest.Needs(TestTier.System, "uses a browser");
-        Assertions.SetDefaultExpectTimeout(PatienceMilliseconds);
+        Assertions.SetDefaultExpectTimeout(TimeoutMilliseconds);
         options ??= new();
         options.BaseURL = service.Address.ToString();
         options.ReducedMotion ??= ReducedMotion.Reduce;
         await using var context = await (await _started.Value).Browser.NewContextAsync(options);
-        context.SetDefaultTimeout(PatienceMilliseconds);
+        context.SetDefaultTimeout(TimeoutMilliseconds);
         var page = new DashboardPage(await context.NewPageAsync());
         await page.OpenAsync(address);
         await visit(page);
-        page.Complaints.ShouldBeEmpty();
+        page.Errors.ShouldBeEmpty();
     }
 
     public async ValueTask DisposeAsync()

@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed partial class DashboardEndpointTests : IAsyncLifetime
 {
     private DashboardService _service = null!;
-    private HttpClient _stranger = null!;
+    private HttpClient _anonymous = null!;
 
     public static TheoryData<string, string> Files => new()
     {
@@ -23,20 +23,20 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _service = await DashboardService.StartWithKeysAsync();
-        _stranger = new HttpClient { BaseAddress = _service.Address };
+        _anonymous = new HttpClient { BaseAddress = _service.Address };
     }
 
     public async ValueTask DisposeAsync()
     {
-        _stranger.Dispose();
+        _anonymous.Dispose();
         await _service.DisposeAsync();
     }
 
     [Theory]
     [MemberData(nameof(Files))]
-    public async Task A_file_is_served_to_anybody_with_every_header_that_protects_its_reader(string path, string type)
+    public async Task Dashboard_file_is_served_anonymously_with_security_headers(string path, string type)
     {
-        using var response = await _stranger.GetAsync(path);
+        using var response = await _anonymous.GetAsync(path);
 
         response.StatusCode.ShouldBe(HttpStatusCode.OK);
         response.Content.Headers.ContentType!.MediaType.ShouldBe(type);
@@ -55,26 +55,26 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Files))]
-    public async Task A_file_that_has_not_changed_is_not_sent_again(string path, string type)
+    public async Task Unchanged_dashboard_file_returns_304(string path, string type)
     {
-        using var first = await _stranger.GetAsync(path);
+        using var first = await _anonymous.GetAsync(path);
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         request.Headers.IfNoneMatch.Add(first.Headers.ETag!);
-        using var second = await _stranger.SendAsync(request);
+        using var second = await _anonymous.SendAsync(request);
         second.StatusCode.ShouldBe(HttpStatusCode.NotModified);
         second.Headers.ETag.ShouldBe(first.Headers.ETag);
 
         using var other = new HttpRequestMessage(HttpMethod.Get, path);
         other.Headers.IfNoneMatch.Add(new EntityTagHeaderValue("\"of yesterday\""));
-        using var third = await _stranger.SendAsync(other);
+        using var third = await _anonymous.SendAsync(other);
         third.StatusCode.ShouldBe(HttpStatusCode.OK);
         third.Content.Headers.ContentType!.MediaType.ShouldBe(type);
     }
 
     [Fact]
-    public async Task HEAD_tells_the_same_without_the_content()
+    public async Task HEAD_request_for_the_dashboard_returns_headers_without_a_body()
     {
-        using var head = await _stranger.SendAsync(new HttpRequestMessage(HttpMethod.Head, "/"));
+        using var head = await _anonymous.SendAsync(new HttpRequestMessage(HttpMethod.Head, "/"));
         head.StatusCode.ShouldBe(HttpStatusCode.OK);
         head.Headers.ETag.ShouldNotBeNull();
         (await head.Content.ReadAsByteArrayAsync()).ShouldBeEmpty();
@@ -85,22 +85,22 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
     [InlineData("/dashboard/index.html")]
     [InlineData("/dashboard/../appsettings.json")]
     [InlineData("/dashboard/..%2Fappsettings.json")]
-    public async Task Nothing_else_is_served(string path) => (await _stranger.GetAsync(path)).StatusCode.ShouldBe(HttpStatusCode.NotFound);
+    public async Task Unknown_dashboard_path_returns_404(string path) => (await _anonymous.GetAsync(path)).StatusCode.ShouldBe(HttpStatusCode.NotFound);
 
     [Fact]
-    public async Task Every_file_is_used_and_every_file_that_is_used_is_there()
+    public async Task Dashboard_has_no_unused_or_missing_files()
     {
         var files = DashboardAsset.ReadAll().Select(asset => asset.Name).ToHashSet();
         var used = new HashSet<string> { "index.html" };
         foreach (var file in files)
         {
-            var text = await _stranger.GetStringAsync(file == "index.html" ? "/" : $"/dashboard/{file}");
-            used.UnionWith(Use().Matches(text).Select(use => use.Groups["file"].Value));
+            var text = await _anonymous.GetStringAsync(file == "index.html" ? "/" : $"/dashboard/{file}");
+            used.UnionWith(FileReference().Matches(text).Select(match => match.Groups["file"].Value));
         }
 
         used.ShouldBe(files, ignoreOrder: true);
     }
 
     [GeneratedRegex("(from \"\\./|(src|href)=\"dashboard/)(?<file>[^\"]+)\"", RegexOptions.ExplicitCapture)]
-    private static partial Regex Use();
+    private static partial Regex FileReference();
 }

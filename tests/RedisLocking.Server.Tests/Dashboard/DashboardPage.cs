@@ -6,20 +6,20 @@ namespace RedisLocking.Server.Tests.Dashboard;
 /// <summary>Represents the page object for the dashboard.</summary>
 internal sealed class DashboardPage
 {
-    private readonly ConcurrentQueue<string> _complaints = new();
+    private readonly ConcurrentQueue<string> _errors = new();
 
     public DashboardPage(IPage page)
     {
         Page = page;
-        page.PageError += (_, error) => _complaints.Enqueue($"not caught: {error}");
-        page.Dialog += (_, dialog) => _complaints.Enqueue($"a script opened a dialog: {dialog.Message}");
-        page.Console += (_, message) => Hear(message);
+        page.PageError += (_, error) => _errors.Enqueue($"not caught: {error}");
+        page.Dialog += (_, dialog) => _errors.Enqueue($"a script opened a dialog: {dialog.Message}");
+        page.Console += (_, message) => OnConsoleMessage(message);
     }
 
     public IPage Page { get; }
 
     /// <summary>Gets the errors that the browser reported, including content security policy violations.</summary>
-    public IReadOnlyCollection<string> Complaints => _complaints;
+    public IReadOnlyCollection<string> Errors => _errors;
 
     public ILocator Heading => Page.GetByRole(AriaRole.Heading, new() { Level = 1 });
 
@@ -37,7 +37,7 @@ internal sealed class DashboardPage
     /// <summary>Returns the sort button in a column header.</summary>
     public ILocator Column(string name) => Page.GetByRole(AriaRole.Columnheader, new() { Name = name, Exact = true }).GetByRole(AriaRole.Button);
 
-    public ILocator Trouble => Page.Locator("#trouble");
+    public ILocator ErrorBanner => Page.Locator("#trouble");
 
     public ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
 
@@ -49,7 +49,7 @@ internal sealed class DashboardPage
         await Assertions.Expect(Heading).ToBeVisibleAsync();
     }
 
-    public static string AddressOf(string name) => $"#/lock/{Uri.EscapeDataString(name)}";
+    public static string GetLockAddress(string name) => $"#/lock/{Uri.EscapeDataString(name)}";
 
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
@@ -59,7 +59,7 @@ internal sealed class DashboardPage
     public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 
     /// <summary>Waits until the page receives live updates.</summary>
-    public Task UntilLiveAsync() => Assertions.Expect(Page.Locator(".live")).ToHaveTextAsync("live");
+    public Task WaitUntilLiveAsync() => Assertions.Expect(Page.Locator(".live")).ToHaveTextAsync("live");
 
     public async Task SignInAsync(string key)
     {
@@ -68,11 +68,11 @@ internal sealed class DashboardPage
     }
 
     // The browser logs 4xx and 5xx responses and network failures as console errors. They're expected for API calls, but not for the page's files.
-    private void Hear(IConsoleMessage message)
+    private void OnConsoleMessage(IConsoleMessage message)
     {
         var isExpected = message.Location.Contains("/v1/", StringComparison.Ordinal)
             || message.Text.Contains("ERR_INTERNET_DISCONNECTED", StringComparison.Ordinal);
         if (message.Type == "error" && !isExpected)
-            _complaints.Enqueue($"{message.Text} ({message.Location})");
+            _errors.Enqueue($"{message.Text} ({message.Location})");
     }
 }

@@ -8,13 +8,13 @@ namespace RedisLocking.Server.Tests.Dashboard;
 internal sealed class DashboardScene : IAsyncDisposable
 {
     private static readonly double[] Ages = [0.4, 4.2, 61, 4210, 7, 13, 340, 2.5];
-    private static readonly double[] PartsLeft = [0.92, 0.7, 0.35, 0.83, 0.18, 0.96];
+    private static readonly double[] RemainingFractions = [0.92, 0.7, 0.35, 0.83, 0.18, 0.96];
 
     /// <summary>The factor by which TTLs exceed the displayed times, so that no lease expires before a slow machine takes the screenshots.</summary>
-    private const int Longer = 20;
+    private const int TtlFactor = 20;
 
     private readonly List<ILockLease> _leases = [];
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _waiting = [];
 
     private DashboardScene()
@@ -22,20 +22,20 @@ internal sealed class DashboardScene : IAsyncDisposable
     }
 
     /// <summary>Acquires some locks through the service and others through a .NET lock provider.</summary>
-    public static async Task<DashboardScene> PlayAsync(DashboardService service, ILockProvider application)
+    public static async Task<DashboardScene> CreateAsync(DashboardService service, ILockProvider application)
     {
         var scene = new DashboardScene();
-        await service.ReleaseAsync(await service.TakeAsync("nightly-report", owner: "reports-0"));
-        await service.TakeAsync("nightly-report", owner: "reports-2");
+        await service.ReleaseAsync(await service.AcquireAsync("nightly-report", owner: "reports-0"));
+        await service.AcquireAsync("nightly-report", owner: "reports-2");
         (await service.Http.DeleteAsync("/v1/locks/nightly-report")).Status.ShouldBe(HttpStatusCode.OK);
-        await service.TakeAsync("document:18", owner: "ann", ttl: "40m");
-        await service.TakeAsync("document:31", owner: "bob", ttl: "30m");
-        await service.TakeAsync("tenant/éclair/import", owner: "import-3", ttl: "15m");
+        await service.AcquireAsync("document:18", owner: "ann", ttl: "40m");
+        await service.AcquireAsync("document:31", owner: "bob", ttl: "30m");
+        await service.AcquireAsync("tenant/éclair/import", owner: "import-3", ttl: "15m");
         for (var i = 1; i <= 5; i++)
-            await service.TakeAsync("smtp", owner: $"mailer-{i}", ttl: "20m", permits: 5);
-        await service.TakeAsync("catalog", owner: "search-1", ttl: "10m", mode: "read");
-        await service.TakeAsync("catalog", owner: "search-2", ttl: "10m", mode: "read");
-        await service.TakeAsync("deploy:production", owner: "ci-4711", ttl: "5h");
+            await service.AcquireAsync("smtp", owner: $"mailer-{i}", ttl: "20m", permits: 5);
+        await service.AcquireAsync("catalog", owner: "search-1", ttl: "10m", mode: "read");
+        await service.AcquireAsync("catalog", owner: "search-2", ttl: "10m", mode: "read");
+        await service.AcquireAsync("deploy:production", owner: "ci-4711", ttl: "5h");
         foreach (var (name, owner) in new[]
         {
             ("nightly-report", "reports-1"),
@@ -44,25 +44,25 @@ internal sealed class DashboardScene : IAsyncDisposable
             ("register:ann@example.org", "web"),
         })
             scene._leases.Add(await application.Mutex(name, new LeaseOptions { Owner = owner }).AcquireAsync(TimeSpan.Zero));
-        foreach (var one in Enumerable.Repeat(service.Locks.Semaphore("smtp", 5), 3).Append(service.Locks.Mutex("order:42")))
-            scene._waiting.Add(WaitAsync(one, scene._over.Token));
+        foreach (var busyLock in Enumerable.Repeat(service.Locks.Semaphore("smtp", 5), 3).Append(service.Locks.Mutex("order:42")))
+            scene._waiting.Add(WaitAsync(busyLock, scene._stop.Token));
         return scene;
     }
 
     /// <summary>Rewrites API responses so that the leases appear older and the machine name is fictitious.</summary>
-    public static async Task PretendAsync(IPage page)
+    public static async Task RewriteResponsesAsync(IPage page)
     {
         await page.RouteAsync("**/v1/service", async route => await ChangeAsync(route, text => Rename(text, "locks-6d8f9-x2x7q")));
         await page.RouteAsync("**/v1/history/**", async route => await ChangeAsync(route, text => Rename(text, "web-3")));
         foreach (var path in new[] { "**/v1/overview?**", "**/v1/locks/**" })
-            await page.RouteAsync(path, async route => await ChangeAsync(route, text => Aged(Rename(text, "web-3"))));
+            await page.RouteAsync(path, async route => await ChangeAsync(route, text => AgeLeases(Rename(text, "web-3"))));
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _over.CancelAsync();
+        await _stop.CancelAsync();
         await Task.WhenAll(_waiting);
-        _over.Dispose();
+        _stop.Dispose();
         foreach (var lease in _leases)
             await lease.DisposeAsync();
     }
@@ -77,31 +77,31 @@ internal sealed class DashboardScene : IAsyncDisposable
         .Replace($"\"{Environment.MachineName}\"", $"\"{machine}\"", StringComparison.Ordinal)
         .Replace($"/{Environment.MachineName}/", $"/{machine}/", StringComparison.Ordinal);
 
-    private static string Aged(string text)
+    private static string AgeLeases(string text)
     {
-        var answer = JsonNode.Parse(text)!.AsObject();
-        var locks = answer.TryGetPropertyValue("locks", out var list) ? list!.AsArray() : [answer.DeepClone()];
-        foreach (var one in locks)
+        var result = JsonNode.Parse(text)!.AsObject();
+        var locks = result.TryGetPropertyValue("locks", out var list) ? list!.AsArray() : [result.DeepClone()];
+        foreach (var lockNode in locks)
         {
-            var luck = one!["name"]!.GetValue<string>().Sum(character => character);
-            foreach (var holder in one["holders"]!.AsArray())
+            var nameHash = lockNode!["name"]!.GetValue<string>().Sum(character => character);
+            foreach (var holder in lockNode["holders"]!.AsArray())
             {
-                holder!["since"] = holder["since"]!.GetValue<DateTimeOffset>().AddSeconds(-Ages[luck % Ages.Length]);
-                var left = holder["expiresIn"]!.GetValue<double>() * PartsLeft[luck % PartsLeft.Length];
-                holder["expiresIn"] = holder["detached"]!.GetValue<bool>() ? left / Longer : left;
+                holder!["since"] = holder["since"]!.GetValue<DateTimeOffset>().AddSeconds(-Ages[nameHash % Ages.Length]);
+                var left = holder["expiresIn"]!.GetValue<double>() * RemainingFractions[nameHash % RemainingFractions.Length];
+                holder["expiresIn"] = holder["detached"]!.GetValue<bool>() ? left / TtlFactor : left;
             }
         }
 
-        return list is null ? locks[0]!.ToJsonString() : answer.ToJsonString();
+        return list is null ? locks[0]!.ToJsonString() : result.ToJsonString();
     }
 
-    private static async Task WaitAsync(IDistributedLock one, CancellationToken over)
+    private static async Task WaitAsync(IDistributedLock busyLock, CancellationToken cancellationToken)
     {
         try
         {
-            await using var lease = await one.TryAcquireAsync(TimeSpan.FromMinutes(5), over);
+            await using var lease = await busyLock.TryAcquireAsync(TimeSpan.FromMinutes(5), cancellationToken);
         }
-        catch (OperationCanceledException) when (over.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             // The scene was disposed.
         }

@@ -12,12 +12,12 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServerFixture redis)
 {
     private const string Update = "UPDATE_SCREENSHOTS";
-    private const int LargestBytes = 150 * 1024;
+    private const int MaxBytes = 150 * 1024;
 
-    private static readonly ViewportSize Desk = new() { Width = 1180, Height = 640 };
+    private static readonly ViewportSize Desktop = new() { Width = 1180, Height = 640 };
     private static readonly ViewportSize Phone = new() { Width = 360, Height = 720 };
 
-    public static TheoryData<string, string, bool, bool> Pictures => new()
+    public static TheoryData<string, string, bool, bool> Screenshots => new()
     {
         { "dashboard-light.png", "", false, false },
         { "dashboard-dark.png", "", true, false },
@@ -26,30 +26,30 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
     };
 
     [Theory]
-    [MemberData(nameof(Pictures))]
-    public async Task The_documents_show_the_dashboard(string file, string address, bool isDark, bool isPhone)
+    [MemberData(nameof(Screenshots))]
+    public async Task Dashboard_screenshots_exist_and_are_used_in_the_docs(string file, string address, bool isDark, bool isPhone)
     {
         var path = Path.Combine(RepositoryRoot.Path, "docs", "images", file);
         if (Environment.GetEnvironmentVariable(Update) == "1")
-            await TakeAsync(path, address, isDark ? ColorScheme.Dark : ColorScheme.Light, isPhone ? Phone : Desk);
+            await CaptureAsync(path, address, isDark ? ColorScheme.Dark : ColorScheme.Light, isPhone ? Phone : Desktop);
 
         File.Exists(path).ShouldBeTrue($"{path} is missing. Make it: {Update}=1 dotnet test tests/RedisLocking.Server.Tests");
-        new FileInfo(path).Length.ShouldBeLessThan(LargestBytes);
+        new FileInfo(path).Length.ShouldBeLessThan(MaxBytes);
         RepositoryRoot.Read("docs/dashboard.md").ShouldContain($"(images/{file})");
     }
 
-    private async Task TakeAsync(string path, string address, ColorScheme scheme, ViewportSize size)
+    private async Task CaptureAsync(string path, string address, ColorScheme scheme, ViewportSize size)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         var prefix = $"{Guid.NewGuid():N}";
         await using var service = await DashboardService.StartWithKeysAsync(redis.Server, prefix);
         await using var application = await DashboardService.StartWithKeysAsync(redis.Server, prefix);
-        await using var scene = await DashboardScene.PlayAsync(service, application.Locks);
+        await using var scene = await DashboardScene.CreateAsync(service, application.Locks);
         await browser.VisitAsync(service, async page =>
         {
-            await DashboardScene.PretendAsync(page.Page);
+            await DashboardScene.RewriteResponsesAsync(page.Page);
             await page.SignInAsync(DashboardService.AdminKey);
-            await page.UntilLiveAsync();
+            await page.WaitUntilLiveAsync();
             await Expect(page.Page.GetByRole(AriaRole.Cell).First).ToBeVisibleAsync();
             await page.Page.Mouse.MoveAsync(0, 0);
             await page.Heading.ClickAsync(); // Removes hover and focus styles from the controls.

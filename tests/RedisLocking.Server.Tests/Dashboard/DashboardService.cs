@@ -51,16 +51,16 @@ internal sealed class DashboardService : IAsyncDisposable
         new(await TestService.StartAsync("Production", [$"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={prefix}", .. Keys]), AdminKey);
 
     /// <summary>Acquires a lock and returns the path of its lease.</summary>
-    public async Task<string> TakeAsync(
+    public async Task<string> AcquireAsync(
         string name, string? owner = null, string ttl = "5m", string? wait = null, string? mode = null, int? permits = null, string? minHold = null)
     {
-        var answer = await Http.PostAsync(Path(name), new { ttl, owner, wait, mode, permits, minHold });
-        answer.Status.ShouldBe(HttpStatusCode.Created, answer.Text);
-        return answer.Lease;
+        var response = await Http.PostAsync(Path(name), new { ttl, owner, wait, mode, permits, minHold });
+        response.Status.ShouldBe(HttpStatusCode.Created, response.Text);
+        return response.Lease;
     }
 
     /// <summary>Tries to acquire a held lock and asserts that the result is a conflict.</summary>
-    public async Task AskInVainAsync(string name) => (await Http.PostAsync(Path(name))).Status.ShouldBe(HttpStatusCode.Conflict);
+    public async Task CauseConflictAsync(string name) => (await Http.PostAsync(Path(name))).Status.ShouldBe(HttpStatusCode.Conflict);
 
     /// <summary>Releases a lease.</summary>
     public async Task ReleaseAsync(string lease) => (await Http.DeleteAsync(lease)).Status.ShouldBe(HttpStatusCode.NoContent);

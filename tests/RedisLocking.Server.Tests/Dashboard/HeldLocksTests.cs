@@ -9,16 +9,16 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed class HeldLocksTests(DashboardBrowser browser)
 {
     [Fact]
-    public async Task A_lock_that_is_taken_appears_without_a_reload_and_goes_when_it_is_given_back()
+    public async Task Lock_list_updates_live_when_a_lock_is_acquired_and_released()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:1", owner: "there before");
+        await service.AcquireAsync("order:1", owner: "there before");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row("order:1")).ToContainTextAsync("there before");
-            await page.UntilLiveAsync();
+            await page.WaitUntilLiveAsync();
 
-            var lease = await service.TakeAsync("order:2", owner: "job-7");
+            var lease = await service.AcquireAsync("order:2", owner: "job-7");
             await Expect(page.Row("order:2")).ToContainTextAsync("job-7");
 
             await service.ReleaseAsync(lease);
@@ -31,7 +31,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     public async Task A_released_lock_in_its_minimum_hold_is_marked()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        var lease = await service.TakeAsync("report", owner: "released-by-name", minHold: "10m");
+        var lease = await service.AcquireAsync("report", owner: "released-by-name", minHold: "10m");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row("report")).ToContainTextAsync("released-by-name");
@@ -44,22 +44,22 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_lease_counts_down_and_its_row_goes_when_it_ends()
+    public async Task Lease_row_counts_down_and_disappears_on_expiry()
     {
         await using var service = await DashboardService.StartOpenAsync();
         await browser.VisitAsync(service, async page =>
         {
-            await page.UntilLiveAsync();
-            await service.TakeAsync("long");
+            await page.WaitUntilLiveAsync();
+            await service.AcquireAsync("long");
             var left = page.Row("long").Locator(".lifetime > span").First;
             var first = await left.TextContentAsync();
             await Expect(left).Not.ToHaveTextAsync(first!);
 
             // A short lease can expire before a busy browser shows it, so reacquire the lock until it's visible.
-            await Eventually.BecomesTrueAsync(HoldAndLookAsync, "the short lease is shown", Patience.ForWork);
+            await Eventually.BecomesTrueAsync(AcquireAndCheckAsync, "the short lease is shown", Patience.ForWork);
             await Expect(page.Row("short")).ToHaveCountAsync(0);
 
-            async Task<bool> HoldAndLookAsync()
+            async Task<bool> AcquireAndCheckAsync()
             {
                 await service.Http.PostAsync("/v1/locks/short", new { ttl = "5s" });
                 return await page.Row("short").IsVisibleAsync();
@@ -68,11 +68,11 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task What_is_typed_narrows_the_list_and_stays_in_the_address()
+    public async Task Search_filters_the_lock_list_and_is_stored_in_the_URL()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:1");
-        await service.TakeAsync("user:1");
+        await service.AcquireAsync("order:1");
+        await service.AcquireAsync("user:1");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row("user:1")).ToBeVisibleAsync();
@@ -85,9 +85,9 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await page.Page.ReloadAsync();
             await Expect(page.Search).ToHaveValueAsync("order:");
             await Expect(page.Row("order:1")).ToBeVisibleAsync();
-            await page.UntilLiveAsync();
-            await service.TakeAsync("user:2");
-            await service.TakeAsync("order:2");
+            await page.WaitUntilLiveAsync();
+            await service.AcquireAsync("user:2");
+            await service.AcquireAsync("order:2");
             await Expect(page.Row("order:2")).ToBeVisibleAsync();
             await Expect(page.Row("user:2")).ToHaveCountAsync(0);
 
@@ -97,12 +97,12 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task The_list_goes_on_after_the_first_hundred_and_can_be_sorted()
+    public async Task Lock_list_can_be_sorted_and_extended_beyond_100_rows()
     {
         await using var service = await DashboardService.StartOpenAsync();
         for (var i = 0; i < 130; i++)
-            await service.TakeAsync($"lock:{i}");
-        var waiting = service.TakeAsync("lock:77", wait: "10m"); // It must outlast the start of the browser, and the whole visit.
+            await service.AcquireAsync($"lock:{i}");
+        var waiting = service.AcquireAsync("lock:77", wait: "10m"); // It must outlast the start of the browser, and the whole visit.
         await browser.VisitAsync(service, async page =>
         {
             var rows = page.Locks.Locator("tbody tr");
@@ -129,8 +129,8 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     public async Task A_lock_is_found_by_any_part_of_its_name_and_by_its_holder()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("Order:0199", owner: "Ann");
-        await service.TakeAsync("order:0200", owner: "worker-3");
+        await service.AcquireAsync("Order:0199", owner: "Ann");
+        await service.AcquireAsync("order:0200", owner: "worker-3");
         await browser.VisitAsync(service, async page =>
         {
             foreach (var (text, found, hidden) in new[]
@@ -155,7 +155,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     {
         await using var service = await DashboardService.StartOpenAsync();
         foreach (var name in new[] { "order:1", "order:2", "tenant/a/import", "tenant/a/export", "tenant/b/import", "nightly-report" })
-            await service.TakeAsync(name);
+            await service.AcquireAsync(name);
         await browser.VisitAsync(service, async page =>
         {
             await page.Page.GetByLabel("Group by prefix").CheckAsync();
@@ -173,33 +173,33 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_newcomer_is_told_how_to_take_a_lock()
+    public async Task Empty_dashboard_shows_how_to_acquire_a_lock()
     {
         await using var service = await DashboardService.StartOpenAsync();
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Page.Locator(".command")).ToContainTextAsync($"curl -X POST {new Uri(service.Address, "v1/locks/hello")}");
             await Expect(page.Page.Locator("#memory")).ToContainTextAsync("In memory: locks exist only in this process");
-            await service.TakeAsync("hello", owner: "me", ttl: "2m");
+            await service.AcquireAsync("hello", owner: "me", ttl: "2m");
             await Expect(page.Row("hello")).ToContainTextAsync("me");
             await Expect(page.Page.Locator(".command")).ToHaveCountAsync(0);
         });
     }
 
     [Fact]
-    public async Task Changes_move_neither_the_focus_nor_what_is_being_read()
+    public async Task Live_updates_preserve_the_focus_and_scroll_position()
     {
         await using var service = await DashboardService.StartOpenAsync();
         for (var i = 0; i < 60; i++)
-            await service.TakeAsync($"lock:{i}");
+            await service.AcquireAsync($"lock:{i}");
         await browser.VisitAsync(service, async page =>
         {
-            await page.UntilLiveAsync();
+            await page.WaitUntilLiveAsync();
             await page.Link("lock:40").FocusAsync();
             await page.Page.Mouse.WheelAsync(0, 10); // The browser anchors the scroll position after the user scrolls.
             var before = await page.Link("lock:40").BoundingBoxAsync();
 
-            await service.TakeAsync("lock:0a");
+            await service.AcquireAsync("lock:0a");
             await Expect(page.Row("lock:0a")).ToHaveCountAsync(1);
             await Expect(page.Link("lock:40")).ToBeFocusedAsync();
             Math.Abs((await page.Link("lock:40").BoundingBoxAsync())!.Y - before!.Y).ShouldBeLessThanOrEqualTo(12);

@@ -9,7 +9,7 @@ public sealed class HostileNameTests(DashboardBrowser browser)
 {
     private const string Markup = "<img src=x onerror=alert(1)>";
 
-    private static readonly Dictionary<string, string> Seen = new()
+    private static readonly Dictionary<string, string> DisplayNames = new()
     {
         ["a/b?c=d#e%2Ff&g"] = "a/b?c=d#e%2Ff&g",
         ["tenant/éclair/🦊"] = "tenant/éclair/🦊",
@@ -21,11 +21,11 @@ public sealed class HostileNameTests(DashboardBrowser browser)
     };
 
     [Fact]
-    public async Task Markup_in_a_name_or_a_label_is_text_on_every_page()
+    public async Task Markup_in_names_and_labels_is_displayed_as_text()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync(Markup, owner: "<script>alert(2)</script>");
-        await service.AskInVainAsync(Markup);
+        await service.AcquireAsync(Markup, owner: "<script>alert(2)</script>");
+        await service.CauseConflictAsync(Markup);
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row(Markup)).ToContainTextAsync("<script>alert(2)</script>");
@@ -42,20 +42,20 @@ public sealed class HostileNameTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task Every_name_can_be_seen_and_opened()
+    public async Task Locks_with_special_characters_can_be_displayed_and_opened()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        foreach (var name in Seen.Keys)
-            await service.TakeAsync(name);
+        foreach (var name in DisplayNames.Keys)
+            await service.AcquireAsync(name);
         await browser.VisitAsync(service, async page =>
         {
-            await Expect(page.Locks.GetByRole(AriaRole.Link)).ToHaveCountAsync(Seen.Count);
-            (await page.Locks.GetByRole(AriaRole.Link).AllTextContentsAsync()).ShouldBe(Seen.Values, ignoreOrder: true);
-            for (var left = Seen.Count; left > 0; left--)
+            await Expect(page.Locks.GetByRole(AriaRole.Link)).ToHaveCountAsync(DisplayNames.Count);
+            (await page.Locks.GetByRole(AriaRole.Link).AllTextContentsAsync()).ShouldBe(DisplayNames.Values, ignoreOrder: true);
+            for (var left = DisplayNames.Count; left > 0; left--)
             {
                 await page.Locks.GetByRole(AriaRole.Link).First.ClickAsync();
                 await Expect(page.State).ToHaveTextAsync("Held; no waiters.");
-                Seen.Values.ShouldContain(await page.Heading.TextContentAsync());
+                DisplayNames.Values.ShouldContain(await page.Heading.TextContentAsync());
                 await page.ForceRelease.ClickAsync();
                 await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Force-release" }).ClickAsync();
                 await Expect(page.State).ToHaveTextAsync("Not held; no waiters.");
@@ -66,14 +66,14 @@ public sealed class HostileNameTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_name_that_is_a_direction_in_addresses_is_listed_and_said_to_be_out_of_reach()
+    public async Task Lock_named_as_a_dot_segment_is_listed_and_shows_an_error_when_opened()
     {
         await using var service = await DashboardService.StartOpenAsync();
         await using var lease = await service.Locks.Mutex("..").AcquireAsync(TimeSpan.Zero);
         await browser.VisitAsync(service, async page =>
         {
             await page.Link("..").ClickAsync();
-            await Expect(page.Trouble).ToContainTextAsync("The name \"..\" cannot be part of a URL.");
+            await Expect(page.ErrorBanner).ToContainTextAsync("The name \"..\" cannot be part of a URL.");
         });
     }
 }

@@ -10,11 +10,11 @@ public sealed class KeyboardTests(DashboardBrowser browser)
     private static readonly string[] SortableColumns = ["Lock", "Holder", "Held for", "Waiting"];
 
     [Fact]
-    public async Task A_lock_is_found_and_taken_away_by_keyboard_alone()
+    public async Task Lock_can_be_found_and_force_released_with_the_keyboard()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:42", owner: "job-7");
-        await service.TakeAsync("user:1");
+        await service.AcquireAsync("order:42", owner: "job-7");
+        await service.AcquireAsync("user:1");
         await browser.VisitAsync(service, async page =>
         {
             var keyboard = page.Page.Keyboard;
@@ -55,10 +55,10 @@ public sealed class KeyboardTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task What_a_screen_reader_finds_has_a_name_and_a_role()
+    public async Task Dashboard_elements_have_accessible_names_and_roles()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:42", owner: "job-7");
+        await service.AcquireAsync("order:42", owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" })).ToBeVisibleAsync();
@@ -68,8 +68,8 @@ public sealed class KeyboardTests(DashboardBrowser browser)
             await Expect(page.Locks.GetByRole(AriaRole.Columnheader)).ToHaveTextAsync(["Lock", "Holder", "Held for", "Expires in", "Waiting"]);
             await Expect(page.Locks.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync("order:42");
 
-            await page.UntilLiveAsync();
-            await service.TakeAsync("order:43");
+            await page.WaitUntilLiveAsync();
+            await service.AcquireAsync("order:43");
             await Expect(page.Page.Locator("#announcement")).ToHaveTextAsync("2 locks held, 0 waiters.");
         });
     }

@@ -11,11 +11,11 @@ public sealed class LockPageTests(DashboardBrowser browser)
     private const string Name = "order:42";
 
     [Fact]
-    public async Task The_page_says_who_holds_the_lock_and_what_happened_to_it()
+    public async Task Lock_page_shows_the_holders_and_history()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.ReleaseAsync(await service.TakeAsync(Name, owner: "the first"));
-        var lease = await service.TakeAsync(Name, owner: "the second");
+        await service.ReleaseAsync(await service.AcquireAsync(Name, owner: "the first"));
+        var lease = await service.AcquireAsync(Name, owner: "the second");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Heading).ToHaveTextAsync(Name);
@@ -23,20 +23,20 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Holders).ToContainTextAsync("the second");
             await Expect(page.State).ToHaveTextAsync("Held; no waiters.");
             await Expect(page.Events).ToHaveTextAsync(["acquired", "released", "acquired"]);
-            await page.UntilLiveAsync();
+            await page.WaitUntilLiveAsync();
 
             await service.ReleaseAsync(lease);
             await Expect(page.State).ToHaveTextAsync("Not held; no waiters.");
             await Expect(page.Events).ToHaveTextAsync(["released", "acquired", "released", "acquired"]);
             await Expect(page.ForceRelease).ToBeHiddenAsync();
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
     }
 
     [Fact]
-    public async Task An_administrator_takes_a_lock_away_after_a_question_that_names_its_holder()
+    public async Task Administrator_force_releases_a_lock_after_confirming_its_holder()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
-        var lease = await service.TakeAsync(Name, owner: "job-7");
+        var lease = await service.AcquireAsync(Name, owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await page.SignInAsync(DashboardService.AdminKey);
@@ -51,65 +51,65 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Page.GetByRole(AriaRole.Status)).ToContainTextAsync("Force-released from job-7 (detached). A resource that has seen token ");
             await Expect(page.Events.First).ToHaveTextAsync("force-released");
             await Expect(page.ForceRelease).ToBeHiddenAsync();
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
         (await service.Http.GetAsync(lease)).Status.ShouldBe(HttpStatusCode.Gone);
     }
 
     [Fact]
-    public async Task Escape_takes_nothing_away()
+    public async Task Escape_cancels_the_force_release_dialog()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        var lease = await service.TakeAsync(Name, owner: "job-7");
+        var lease = await service.AcquireAsync(Name, owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await page.ForceRelease.ClickAsync();
             await page.Page.Keyboard.PressAsync("Escape");
             await Expect(page.Dialog).ToHaveCountAsync(0);
             await Expect(page.ForceRelease).ToBeFocusedAsync();
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
         (await service.Http.GetAsync(lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
-    public async Task Who_is_about_to_take_a_lock_away_is_told_that_another_holds_it_now()
+    public async Task Force_release_dialog_warns_when_the_holder_changes()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        var lease = await service.TakeAsync(Name, owner: "job-7");
+        var lease = await service.AcquireAsync(Name, owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
-            await page.UntilLiveAsync();
+            await page.WaitUntilLiveAsync();
             await page.ForceRelease.ClickAsync();
             await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-7 (detached)");
             await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Force-release" }).FocusAsync();
 
             await service.ReleaseAsync(lease);
-            await service.TakeAsync(Name, owner: "job-8");
+            await service.AcquireAsync(Name, owner: "job-8");
             await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-8 (detached)");
             await Expect(page.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("The holders have changed.");
             await Expect(page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Cancel" })).ToBeFocusedAsync();
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
     }
 
     [Fact]
-    public async Task The_history_says_who_took_a_lock_away_and_from_whom()
+    public async Task History_shows_who_force_released_a_lock_and_its_previous_holder()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
-        await service.TakeAsync(Name, owner: "job-7");
+        await service.AcquireAsync(Name, owner: "job-7");
         (await service.Http.DeleteAsync($"/v1/locks/{Name}")).Status.ShouldBe(HttpStatusCode.OK);
         await browser.VisitAsync(service, async page =>
         {
             await page.SignInAsync(DashboardService.ReadKey);
             var row = page.Page.GetByRole(AriaRole.Row).Filter(new() { HasText = "force-released by operators" });
             await Expect(row).ToContainTextAsync("job-7");
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
     }
 
     [Fact]
-    public async Task A_long_name_takes_two_lines_until_its_reader_wants_all_of_it()
+    public async Task Long_lock_name_is_truncated_until_expanded()
     {
         var name = new string('n', LockName.MaxBytes);
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync(name);
+        await service.AcquireAsync(name);
         await browser.VisitAsync(service, async page =>
         {
             (await page.Row(name).BoundingBoxAsync())!.Height.ShouldBeLessThan(80);
@@ -123,20 +123,20 @@ public sealed class LockPageTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task Who_may_only_look_is_not_offered_to_take_a_lock_away()
+    public async Task Force_release_button_is_hidden_for_a_read_only_key()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
-        await service.TakeAsync(Name, owner: "job-7");
+        await service.AcquireAsync(Name, owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await page.SignInAsync(DashboardService.ReadKey);
             await Expect(page.Holders).ToContainTextAsync("job-7");
             await Expect(page.ForceRelease).ToHaveCountAsync(0);
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
     }
 
     [Fact]
-    public async Task Readers_and_processes_are_told_apart()
+    public async Task Lock_page_lists_each_reader_with_its_process()
     {
         await using var service = await DashboardService.StartOpenAsync();
         await using var one = await service.Locks.ReadLock(Name, new LeaseOptions { Owner = "reader-1" }).AcquireAsync(TimeSpan.Zero);
@@ -148,6 +148,6 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Holders).ToContainTextAsync($"{Environment.MachineName} · process {Environment.ProcessId}");
             await Expect(page.Holders).ToContainTextAsync("no label");
             await Expect(page.Holders.GetByText("read", new() { Exact = true })).ToHaveCountAsync(2);
-        }, DashboardPage.AddressOf(Name));
+        }, DashboardPage.GetLockAddress(Name));
     }
 }

@@ -8,10 +8,10 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed class SignInTests(DashboardBrowser browser)
 {
     [Fact]
-    public async Task Who_has_the_right_key_is_let_in_until_he_signs_out()
+    public async Task Valid_key_stays_signed_in_until_sign_out()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
-        await service.TakeAsync("order:1");
+        await service.AcquireAsync("order:1");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Heading).ToHaveTextAsync("Sign in");
@@ -37,10 +37,10 @@ public sealed class SignInTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_key_may_be_pasted_with_the_word_before_it_and_is_known_in_a_tab_that_a_lock_is_opened_in()
+    public async Task Key_with_a_Bearer_prefix_is_accepted_and_shared_with_a_new_tab()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
-        await service.TakeAsync("order:1");
+        await service.AcquireAsync("order:1");
         await browser.VisitAsync(service, async page =>
         {
             await page.SignInAsync($" Bearer {DashboardService.ReadKey}");
@@ -55,13 +55,13 @@ public sealed class SignInTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_key_that_may_not_look_is_told_what_it_lacks()
+    public async Task Key_without_the_read_scope_shows_an_error()
     {
         await using var service = await DashboardService.StartWithKeysAsync();
         await browser.VisitAsync(service, async page =>
         {
             await page.SignInAsync(DashboardService.LockKey);
-            await Expect(page.Trouble).ToContainTextAsync("Your API key needs the read scope");
+            await Expect(page.ErrorBanner).ToContainTextAsync("Your API key needs the read scope");
         });
     }
 }

@@ -9,10 +9,10 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed class WaitsPageTests(DashboardBrowser browser)
 {
     [Fact]
-    public async Task A_wait_is_shown_and_keeps_the_focus_until_it_ends()
+    public async Task Waits_page_shows_a_wait_and_preserves_the_focus_during_updates()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync("order:42", owner: "job-7");
+        await service.AcquireAsync("order:42", owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await page.Link("Waits").ClickAsync();
@@ -21,7 +21,7 @@ public sealed class WaitsPageTests(DashboardBrowser browser)
             {
                 var cells = page.Page.Locator("tbody tr > *");
                 await Expect(cells).ToContainTextAsync(["checkout", "customer:7", "order:42", "job-7"]);
-                await Expect(page.Link("order:42")).ToHaveAttributeAsync("href", DashboardPage.AddressOf("order:42"));
+                await Expect(page.Link("order:42")).ToHaveAttributeAsync("href", DashboardPage.GetLockAddress("order:42"));
                 await page.Link("order:42").FocusAsync();
                 await Expect(cells.Last).Not.ToHaveTextAsync(await cells.Last.InnerTextAsync());
                 await Expect(page.Link("order:42")).ToBeFocusedAsync();
@@ -32,12 +32,12 @@ public sealed class WaitsPageTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task Names_and_labels_stay_text_and_fit_a_phone()
+    public async Task Waits_page_escapes_markup_and_fits_a_phone_screen()
     {
         const string markup = "<img src=x>";
         var name = markup.PadRight(LockName.MaxBytes, 'n');
         await using var service = await DashboardService.StartOpenAsync();
-        await service.TakeAsync(name, owner: markup.PadRight(90, 'o'));
+        await service.AcquireAsync(name, owner: markup.PadRight(90, 'o'));
         await using var caller = new WaitingCaller(service.Locks, markup + "\u202E", name, owner: markup);
         await browser.VisitAsync(service, async page =>
         {

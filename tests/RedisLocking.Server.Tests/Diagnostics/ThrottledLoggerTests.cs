@@ -16,7 +16,7 @@ public sealed class ThrottledLoggerTests
         var logger = new ThrottledLogger(log, time);
 
         for (var index = 0; index < ThrottledLogger.MaxMessages + 50; index++)
-            logger.CleanupRepeated("The removal");
+            logger.CleanupRetrying("The removal");
         logger.CleanupDone("The removal");
 
         log.CountEvent(20).ShouldBe(ThrottledLogger.MaxMessages);
@@ -24,7 +24,7 @@ public sealed class ThrottledLoggerTests
 
         time.Advance(ThrottledLogger.Interval);
         await Eventually.BecomesTrueAsync(() => log.Count("50 more messages with event ID 20") == 1, "the summary is logged");
-        logger.CleanupRepeated("The removal");
+        logger.CleanupRetrying("The removal");
 
         log.CountEvent(20).ShouldBe(ThrottledLogger.MaxMessages + 1);
         log.CountEvent(26).ShouldBe(1);

@@ -16,11 +16,11 @@ namespace RedisLocking.Server.Tests.Docs;
 [Tier.Unit]
 public sealed partial class ReferenceTests
 {
-    private static readonly string Operating = RepositoryRoot.Read("docs/service.md");
-    private static readonly string Calling = RepositoryRoot.Read("docs/service-api.md");
+    private static readonly string ServiceGuide = RepositoryRoot.Read("docs/service.md");
+    private static readonly string ApiReference = RepositoryRoot.Read("docs/service-api.md");
 
     [Fact]
-    public async Task Every_route_is_in_the_table_with_its_scope()
+    public async Task Every_route_is_documented_with_its_scope()
     {
         await using var service = await TestService.StartAsync();
         var routes = service.Services.GetRequiredService<EndpointDataSource>().Endpoints
@@ -30,33 +30,33 @@ public sealed partial class ReferenceTests
             .ToList();
 
         routes.Count.ShouldBeGreaterThan(20);
-        Route().Matches(Calling).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Replace("`", "", StringComparison.Ordinal)}")
+        Route().Matches(ApiReference).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Replace("`", "", StringComparison.Ordinal)}")
             .Order(StringComparer.Ordinal)
             .ShouldBe(routes);
     }
 
     [Fact]
-    public void Every_scope_is_in_the_table() =>
-        Scope().Matches(Operating).Select(row => row.Groups["scope"].Value).ShouldBe(Scopes.All, ignoreOrder: true);
+    public void Every_scope_is_documented() =>
+        Scope().Matches(ServiceGuide).Select(row => row.Groups["scope"].Value).ShouldBe(Scopes.All, ignoreOrder: true);
 
     [Fact]
-    public void Every_setting_of_the_service_is_in_the_table_with_its_default()
+    public void Every_service_setting_is_documented_with_its_default()
     {
         foreach (var options in (object[])[new ServiceOptions(), new AccessOptions()])
         {
             foreach (var setting in options.GetType().GetProperties())
             {
-                var row = Setting().Matches(Operating).Where(row => Regex.IsMatch(row.Groups["names"].Value, $"`Service:{setting.Name}[`:]"))
+                var row = Setting().Matches(ServiceGuide).Where(row => Regex.IsMatch(row.Groups["names"].Value, $"`Service:{setting.Name}[`:]"))
                     .ShouldHaveSingleItem($"Service:{setting.Name}");
-                row.Groups["default"].Value.ShouldBe(TextOf(setting.GetValue(options)), setting.Name);
+                row.Groups["default"].Value.ShouldBe(FormatDefault(setting.GetValue(options)), setting.Name);
             }
         }
     }
 
     [Fact]
-    public void Every_type_of_a_problem_is_in_the_page()
+    public void Every_problem_type_is_documented()
     {
-        var errors = Calling.Split("\n## Errors\n")[1].Split("\n## ")[0];
+        var errors = ApiReference.Split("\n## Errors\n")[1].Split("\n## ")[0];
         var types = typeof(ProblemCodes)
             .GetFields(BindingFlags.Public | BindingFlags.Static)
             .Where(field => field.IsLiteral)
@@ -77,7 +77,7 @@ public sealed partial class ReferenceTests
         return (endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["GET"]).Select(method => $"{method} {pattern} {scope}");
     }
 
-    private static string TextOf(object? value) => value switch
+    private static string FormatDefault(object? value) => value switch
     {
         TimeSpan time => time.ToString("c", CultureInfo.InvariantCulture),
         int number => number.ToString(CultureInfo.InvariantCulture),

@@ -12,12 +12,12 @@ public sealed class CampaignTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_candidate_leads_and_everybody_sees_its_value(string store)
+    public async Task Elected_leader_and_its_value_are_visible_to_other_clients(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
-        var nobody = await service.Http.GetAsync("/v1/elections/billing");
-        (nobody.Status, nobody.Problem).ShouldBe((HttpStatusCode.NotFound, "not-found"));
+        var noLeader = await service.Http.GetAsync("/v1/elections/billing");
+        (noLeader.Status, noLeader.Problem).ShouldBe((HttpStatusCode.NotFound, "not-found"));
 
         var elected = await service.Http.PostAsync("/v1/elections/billing", new { value = "http://10.0.0.7", ttl = "20s", owner = "server-1" });
         elected.Status.ShouldBe(HttpStatusCode.Created);
@@ -36,15 +36,15 @@ public sealed class CampaignTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Who_does_not_lead_within_the_wait_is_told_so(string store)
+    public async Task Campaign_returns_409_when_its_wait_times_out(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
 
         foreach (var wait in new[] { "0s", "200ms" })
         {
-            var refused = await service.Http.PostAsync("/v1/elections/billing", new { value = "second", wait });
-            (refused.Status, refused.Problem, refused["title"], refused.Headers["Retry-After"])
+            var rejected = await service.Http.PostAsync("/v1/elections/billing", new { value = "second", wait });
+            (rejected.Status, rejected.Problem, rejected["title"], rejected.Headers["Retry-After"])
                 .ShouldBe((HttpStatusCode.Conflict, "conflict", "Another candidate is the leader", "1"));
         }
 
@@ -54,7 +54,7 @@ public sealed class CampaignTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Who_waits_leads_when_the_leader_resigns_with_a_greater_token(string store)
+    public async Task Waiting_candidate_is_elected_with_a_higher_token_when_the_leader_resigns(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var first = await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
@@ -72,7 +72,7 @@ public sealed class CampaignTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Any_replica_renews_and_proclaims_and_resigns()
+    public async Task Leader_can_renew_proclaim_and_resign_on_another_instance()
     {
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
         await using var one = await TestService.StartAsync(redis.Server, prefix);
@@ -91,7 +91,7 @@ public sealed class CampaignTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_leader_that_renews_no_more_leads_no_more(string store)
+    public async Task Leadership_expires_without_renewal(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var elected = await service.Http.PostAsync("/v1/elections/billing", new { value = "first", ttl = "2s" });
@@ -105,15 +105,15 @@ public sealed class CampaignTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_campaign_that_is_sent_again_with_its_key_is_the_same_one(string store)
+    public async Task Campaign_retried_with_the_same_idempotency_key_returns_the_same_lease(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var key = ("Idempotency-Key", Guid.NewGuid().ToString());
 
         var first = await service.Http.PostAsync("/v1/elections/billing", new { value = "server-1" }, key);
-        var again = await service.Http.PostAsync("/v1/elections/billing", new { value = "server-1" }, key);
+        var retry = await service.Http.PostAsync("/v1/elections/billing", new { value = "server-1" }, key);
 
-        (again.Status, again["lease"], again["value"], again.Token).ShouldBe((HttpStatusCode.Created, first["lease"], "server-1", first.Token));
+        (retry.Status, retry["lease"], retry["value"], retry.Token).ShouldBe((HttpStatusCode.Created, first["lease"], "server-1", first.Token));
         foreach (var other in new[]
         {
             await service.Http.PostAsync("/v1/elections/billing", new { value = "server-2" }, key),
@@ -123,22 +123,22 @@ public sealed class CampaignTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_candidate_that_hangs_up_leaves_the_queue()
+    public async Task Candidate_that_disconnects_leaves_the_queue()
     {
         await using var service = await TestService.StartAsync(redis.Server);
         await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
-        using var hangUp = new CancellationTokenSource();
-        var waiting = service.Http.SendAsync(HttpMethod.Post, "/v1/elections/billing", new { value = "second", wait = "50s" }, cancellationToken: hangUp.Token);
+        using var disconnect = new CancellationTokenSource();
+        var waiting = service.Http.SendAsync(HttpMethod.Post, "/v1/elections/billing", new { value = "second", wait = "50s" }, cancellationToken: disconnect.Token);
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/billing"))["waiters"] == "1", "the second candidate waits");
 
-        await hangUp.CancelAsync();
+        await disconnect.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(() => waiting);
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/billing"))["waiters"] == "0", "the second candidate has left");
     }
 
     [Fact]
-    public async Task Applications_that_use_the_library_share_the_elections()
+    public async Task Library_and_service_clients_share_elections()
     {
         var prefix = Guid.NewGuid().ToString("N");
         await using var locks = new RedisLockProvider(
@@ -157,7 +157,7 @@ public sealed class CampaignTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_life_of_a_leadership_is_told_as_a_locks_is()
+    public async Task Election_produces_the_same_events_as_a_lock()
     {
         await using var service = await TestService.StartAsync();
         await using var events = await service.Http.ListenAsync("?prefix=billing");

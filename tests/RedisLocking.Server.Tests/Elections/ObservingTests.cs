@@ -12,7 +12,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task An_observer_is_told_who_leads_now_and_then_what_changes(string store)
+    public async Task Observer_receives_the_current_leader_and_later_changes(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var first = await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
@@ -30,11 +30,11 @@ public sealed class ObservingTests(RedisServerFixture redis)
         var second = await service.Http.PostAsync("/v1/elections/billing", new { value = "second" });
 
         // The service first acquires the leadership in its process and then detaches it, so an intermediate state can arrive first.
-        await ToldAsync(observed, "second", second.Token);
+        await WaitForLeaderAsync(observed, "second", second.Token);
     }
 
     [Fact]
-    public async Task Where_nobody_leads_an_observer_is_told_that()
+    public async Task Observer_is_notified_when_there_is_no_leader()
     {
         await using var service = await TestService.StartAsync();
         await using var observed = await service.Http.ObserveAsync("billing");
@@ -45,22 +45,22 @@ public sealed class ObservingTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task An_observer_at_another_replica_is_told_the_last_state()
+    public async Task Observer_on_another_instance_receives_the_final_leader()
     {
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
-        await using var one = await TestService.StartAsync(redis.Server, prefix);
-        await using var other = await TestService.StartAsync(redis.Server, prefix);
-        await using var observed = await other.Http.ObserveAsync("billing");
+        await using var firstInstance = await TestService.StartAsync(redis.Server, prefix);
+        await using var secondInstance = await TestService.StartAsync(redis.Server, prefix);
+        await using var observed = await secondInstance.Http.ObserveAsync("billing");
 
         for (var term = 0; term < 10; term++)
-            await one.Http.DeleteAsync((await one.Http.PostAsync("/v1/elections/billing", new { value = $"{term}", wait = "10s" })).Lease);
-        var last = await one.Http.PostAsync("/v1/elections/billing", new { value = "the last", wait = "10s" });
+            await firstInstance.Http.DeleteAsync((await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = $"{term}", wait = "10s" })).Lease);
+        var last = await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = "the last", wait = "10s" });
 
-        await ToldAsync(observed, "the last", last.Token);
+        await WaitForLeaderAsync(observed, "the last", last.Token);
     }
 
     [Fact]
-    public async Task A_stream_ends_when_the_name_becomes_another_lock_and_with_the_service()
+    public async Task Leader_stream_closes_when_the_name_becomes_a_mutex_or_the_service_stops()
     {
         await using var service = await TestService.StartAsync();
         await using var observed = await service.Http.ObserveAsync("billing");
@@ -80,14 +80,14 @@ public sealed class ObservingTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Observers_count_as_requests_that_wait()
+    public async Task Observers_count_toward_MaxWaiting()
     {
         await using var service = await TestService.StartAsync("Service:MaxWaiting=1");
         var first = await service.Http.ObserveAsync("billing");
         (await first.NextAsync()).ShouldNotBeNull();
 
-        var refused = await service.Http.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"));
-        (refused.Status, refused.Problem).ShouldBe((HttpStatusCode.TooManyRequests, "too-many-requests"));
+        var rejected = await service.Http.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"));
+        (rejected.Status, rejected.Problem).ShouldBe((HttpStatusCode.TooManyRequests, "too-many-requests"));
         (await service.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
         await first.DisposeAsync();
 
@@ -102,10 +102,10 @@ public sealed class ObservingTests(RedisServerFixture redis)
     [InlineData("text/event-stream;q=0, */*", false)]
     [InlineData("TEXT/EVENT-STREAM", true)]
     [InlineData("application/json;q=0.5, text/event-stream", true)]
-    public async Task Who_accepts_events_gets_events(string accept, bool isStream)
+    public async Task Election_endpoint_streams_events_only_when_the_Accept_header_requests_them(string accept, bool isStream)
     {
         await using var service = await TestService.StartAsync("Service:MaxWaiting=1");
-        await using var theOnlyPlace = await service.Http.ObserveAsync("other");
+        await using var otherObserver = await service.Http.ObserveAsync("other");
 
         (await service.Http.GetAsync("/v1/elections/billing", ("Accept", accept))).Status
             .ShouldBe(isStream ? HttpStatusCode.TooManyRequests : HttpStatusCode.NotFound);
@@ -114,7 +114,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
     private static async Task<string?> NextAsync(EventStream observed) =>
         (await observed.NextAsync()).ShouldNotBeNull() is ("leader", var data) ? data.GetProperty("value").GetString() : null;
 
-    private static async Task ToldAsync(EventStream observed, string value, long token)
+    private static async Task WaitForLeaderAsync(EventStream observed, string value, long token)
     {
         while ((await observed.NextAsync()).ShouldNotBeNull() is not ("leader", var data)
             || data.GetProperty("token").GetInt64() != token

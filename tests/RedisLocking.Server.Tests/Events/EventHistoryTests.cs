@@ -7,30 +7,30 @@ namespace RedisLocking.Server.Tests.Events;
 public sealed class EventHistoryTests
 {
     [Fact]
-    public void Observe_MoreEventsOfOneLockThanAreKept_ForgetsItsOldest()
+    public void Observe_PerLockLimitExceeded_EvictsTheOldestEvent()
     {
         var history = new EventHistory();
-        for (var number = 0; number <= EventHistory.MostOfOne; number++)
+        for (var number = 0; number <= EventHistory.MaxEventsPerLock; number++)
             history.Observe(Event("a", number));
 
-        history.Of("a").Select(one => one.Token!.Value.Value).ShouldBe(Enumerable.Range(2, EventHistory.MostOfOne).Reverse().Select(token => (long)token));
+        history.GetEvents("a").Select(lockEvent => lockEvent.Token!.Value.Value).ShouldBe(Enumerable.Range(2, EventHistory.MaxEventsPerLock).Reverse().Select(token => (long)token));
     }
 
     [Fact]
-    public void Observe_MoreEventsThanAreKeptAltogether_ForgetsTheLockThatWasQuietLongest()
+    public void Observe_TotalLimitExceeded_EvictsTheLeastRecentlyActiveLock()
     {
         var history = new EventHistory();
-        for (var number = 0; number < EventHistory.MostEvents; number++)
+        for (var number = 0; number < EventHistory.MaxEvents; number++)
             history.Observe(Event($"{number}", number));
         history.Observe(Event("0", 0));
 
         history.Observe(Event("new", 0));
 
-        history.Of("0").Count.ShouldBe(2);
-        history.Of("1").ShouldBeEmpty();
-        history.Of("2").ShouldBeEmpty();
-        history.Of("3").ShouldHaveSingleItem();
-        history.Of("new").ShouldHaveSingleItem();
+        history.GetEvents("0").Count.ShouldBe(2);
+        history.GetEvents("1").ShouldBeEmpty();
+        history.GetEvents("2").ShouldBeEmpty();
+        history.GetEvents("3").ShouldHaveSingleItem();
+        history.GetEvents("new").ShouldHaveSingleItem();
     }
 
     private static LockEvent Event(string name, int number) => new(LockEventType.Granted, name, DateTimeOffset.UnixEpoch, Token: new FencingToken(number + 1));

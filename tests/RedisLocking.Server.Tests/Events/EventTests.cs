@@ -14,7 +14,7 @@ public sealed class EventTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_locks_life_is_told_as_it_happens(string store)
+    public async Task Event_stream_reports_each_step_in_the_lifecycle_of_a_lock(string store)
     {
         await using var service = store == "redis" ? await TestService.StartAsync(redis.Server) : await TestService.StartAsync();
         await using var events = await service.Http.ListenAsync("?prefix=order:");
@@ -41,7 +41,7 @@ public sealed class EventTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task What_nobody_did_through_the_service_is_told_too()
+    public async Task Event_stream_reports_locks_acquired_directly_through_the_library()
     {
         var prefix = Guid.NewGuid().ToString("N");
         await using var locks = new RedisLockProvider(
@@ -52,28 +52,28 @@ public sealed class EventTests(RedisServerFixture redis)
 
         // The service reports no acquisition for locks that are held at its first poll. The time of that poll is unknown, so retry until one
         // is reported.
-        for (var (attempt, told) = (0, events.NextAsync(1)); ; attempt++)
+        for (var (attempt, nextEvent) = (0, events.NextAsync(1)); ; attempt++)
         {
-            var isGrantTold = false;
+            var isAcquisitionReported = false;
             await using (await locks.Mutex($"probe {attempt}").AcquireAsync(TimeSpan.Zero))
             {
-                var enough = Task.Delay(TimeSpan.FromSeconds(5));
-                while (!isGrantTold && await Task.WhenAny(told, enough) == told)
+                var timeout = Task.Delay(TimeSpan.FromSeconds(5));
+                while (!isAcquisitionReported && await Task.WhenAny(nextEvent, timeout) == nextEvent)
                 {
-                    isGrantTold = (await told)[0] == $"granted probe {attempt}";
-                    told = events.NextAsync(1);
+                    isAcquisitionReported = (await nextEvent)[0] == $"granted probe {attempt}";
+                    nextEvent = events.NextAsync(1);
                 }
             }
 
-            if (!isGrantTold)
+            if (!isAcquisitionReported)
                 continue;
-            (await told).ShouldBe([$"released probe {attempt}"]);
+            (await nextEvent).ShouldBe([$"released probe {attempt}"]);
             return;
         }
     }
 
     [Fact]
-    public async Task Replicas_tell_each_other_what_they_do()
+    public async Task Events_are_shared_between_service_instances()
     {
         var prefix = $"{Guid.NewGuid():N}";
         await using var one = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
@@ -82,15 +82,15 @@ public sealed class EventTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(
             async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
 
-        var granted = await one.Http.PostAsync("/v1/locks/order:1");
-        await one.Http.DeleteAsync(granted.Lease);
+        var acquired = await one.Http.PostAsync("/v1/locks/order:1");
+        await one.Http.DeleteAsync(acquired.Lease);
 
         (await events.NextAsync(2)).ShouldBe(["granted order:1", "released order:1"]);
     }
 
     [Fact]
     [Tier.System]
-    public async Task Replicas_in_another_logical_database_are_not_heard()
+    public async Task Events_from_another_logical_database_are_ignored()
     {
         var prefix = $"{Guid.NewGuid():N}";
         await using var staging = await StartAsync(1);
@@ -113,7 +113,7 @@ public sealed class EventTests(RedisServerFixture redis)
 
     // In the first release, a message consists of 16 random bytes followed by the events.
     [Fact]
-    public async Task A_replica_of_the_first_release_is_heard()
+    public async Task Events_in_the_format_of_the_first_release_are_received()
     {
         var prefix = $"{Guid.NewGuid():N}";
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
@@ -135,7 +135,7 @@ public sealed class EventTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_replica_that_has_started_without_Redis_hears_the_others_later()
+    public async Task Instance_that_started_without_Redis_subscribes_to_events_later()
     {
         await using var server = await RedisServer.StartAsync();
         await server.KillAsync();
@@ -150,7 +150,7 @@ public sealed class EventTests(RedisServerFixture redis)
 
     // The order matters because an acquisition that is applied after its release is dropped.
     [Fact]
-    public async Task The_messages_of_a_replica_are_applied_in_their_order()
+    public async Task Messages_from_one_instance_are_applied_in_order()
     {
         var channel = $"{Guid.NewGuid():N}:service:events";
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={channel.Split(':')[0]}");
@@ -169,7 +169,7 @@ public sealed class EventTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Locks_that_are_waited_for_are_named()
+    public async Task Contention_endpoint_lists_only_contended_locks()
     {
         await using var service = await TestService.StartAsync();
         var first = await service.Http.PostAsync("/v1/locks/order:1");
@@ -180,9 +180,9 @@ public sealed class EventTests(RedisServerFixture redis)
         await second;
         await service.Http.PostAsync("/v1/locks/quiet");
 
-        var worst = (await service.Http.GetAsync("/v1/contention")).Json.GetProperty("locks");
+        var contendedLocks = (await service.Http.GetAsync("/v1/contention")).Json.GetProperty("locks");
 
-        var one = worst.EnumerateArray().ShouldHaveSingleItem();
+        var one = contendedLocks.EnumerateArray().ShouldHaveSingleItem();
         one.GetProperty("name").GetString().ShouldBe("order:1");
         one.GetProperty("grants").GetInt32().ShouldBe(2);
         one.GetProperty("refusals").GetInt32().ShouldBe(1);
@@ -190,7 +190,7 @@ public sealed class EventTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_stream_ends_with_the_service()
+    public async Task Event_stream_closes_when_the_service_stops()
     {
         await using var service = await TestService.StartAsync();
         await using var events = await service.Http.ListenAsync();

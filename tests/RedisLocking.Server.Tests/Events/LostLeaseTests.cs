@@ -47,89 +47,89 @@ public sealed class LostLeaseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_never_comes_back_has_lost_its_lease_and_does_not_lose_it_again()
+    public async Task Abandoned_lease_is_reported_as_lost_only_once()
     {
-        var lease = await GrantAsync();
+        var lease = await AcquireAndReportAsync();
         _time.Advance(Ttl);
         await PollAsync();
-        _lost.Decide().ShouldBeEmpty();
+        _lost.CollectLost().ShouldBeEmpty();
 
         ReasonsAfterGrace().ShouldBe(["expired"]);
-        _events.ReportMissed(lease);
+        _events.ReportGone(lease);
         ReasonsAfterGrace().ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_release_whose_message_comes_after_the_next_grant_and_a_410_is_no_loss()
+    public async Task Release_is_not_a_loss_when_its_message_arrives_after_the_next_acquisition_and_a_410()
     {
-        var lease = await GrantAsync();
+        var lease = await AcquireAndReportAsync();
         _time.Advance(Ttl - TimeSpan.FromSeconds(1));
         await lease.RenewAsync();
         _time.Advance(TimeSpan.FromSeconds(11));
         await lease.ReleaseAsync();
-        var released = EventOf(LockEventType.Released, lease);
+        var released = CreateEvent(LockEventType.Released, lease);
 
-        await GrantAsync();
-        _events.ReportMissed(lease);
+        await AcquireAndReportAsync();
+        _events.ReportGone(lease);
         _time.Advance(TimeSpan.FromSeconds(2));
-        _lost.Decide().ShouldBeEmpty();
+        _lost.CollectLost().ShouldBeEmpty();
         _replicas.OnReceived!(released);
 
         ReasonsAfterGrace().ShouldBeEmpty();
         _measured.Values("redislocking.hold.duration", Mutex).ShouldBe([40]);
         _time.Advance(TimeSpan.FromDays(1));
-        _events.ReportMissed(lease);
+        _events.ReportGone(lease);
         ReasonsAfterGrace().ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_grant_whose_message_comes_after_the_next_grant_does_not_end_the_next_lease()
+    public async Task Late_acquisition_message_does_not_remove_the_next_lease()
     {
-        var first = await TakeAsync(Locks.Mutex("a"));
+        var first = await AcquireAsync(Locks.Mutex("a"));
         await first.ReleaseAsync();
-        var next = await GrantAsync();
+        var next = await AcquireAndReportAsync();
 
-        _replicas.OnReceived!(EventOf(LockEventType.Granted, first));
-        _replicas.OnReceived!(EventOf(LockEventType.Released, first));
+        _replicas.OnReceived!(CreateEvent(LockEventType.Granted, first));
+        _replicas.OnReceived!(CreateEvent(LockEventType.Released, first));
 
         _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
         _time.Advance(Ttl);
         await PollAsync();
-        _time.Advance(LostLeases.Grace);
-        _lost.Decide().ShouldHaveSingleItem().Id.ShouldBe(next.LeaseId);
+        _time.Advance(LostLeases.GracePeriod);
+        _lost.CollectLost().ShouldHaveSingleItem().Id.ShouldBe(next.LeaseId);
     }
 
     [Fact]
-    public async Task A_forced_release_whose_message_comes_after_the_next_grant_costs_only_the_earlier_lease()
+    public async Task Late_force_release_message_affects_only_the_previous_lease()
     {
-        var lease = await GrantAsync();
+        var lease = await AcquireAndReportAsync();
         var forced = await Administration.ForceReleaseAsync("a");
-        await GrantAsync();
+        await AcquireAndReportAsync();
 
         _replicas.OnReceived!(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
 
-        _time.Advance(LostLeases.Grace);
-        _lost.Decide().ShouldBe([new LostLease(lease.LeaseId, "a", Owner: null, "forced")]);
+        _time.Advance(LostLeases.GracePeriod);
+        _lost.CollectLost().ShouldBe([new LostLease(lease.LeaseId, "a", Owner: null, "forced")]);
         _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_lease_that_ends_early_is_lost_only_if_its_client_misses_it()
+    public async Task Lease_that_disappears_early_is_lost_only_if_its_client_gets_410()
     {
-        var lease = await GrantAsync();
+        var lease = await AcquireAndReportAsync();
         await lease.ReleaseAsync();
         await PollAsync();
         ReasonsAfterGrace().ShouldBeEmpty();
 
-        _events.ReportMissed(lease);
+        _events.ReportGone(lease);
 
         ReasonsAfterGrace().ShouldBe(["refused"]);
     }
 
     [Fact]
-    public async Task The_end_of_an_applications_detached_lease_is_no_loss_because_nothing_reports_its_release()
+    public async Task Detached_lease_of_an_application_is_not_reported_as_lost()
     {
-        var lease = await TakeAsync(Locks.Mutex("a"));
+        var lease = await AcquireAsync(Locks.Mutex("a"));
         _time.Advance(TimeSpan.FromSeconds(2));
         await PollAsync();
         _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
@@ -143,10 +143,10 @@ public sealed class LostLeaseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_rest_of_a_MinHold_is_no_lease_even_if_it_is_forced()
+    public async Task Remaining_MinHold_is_not_counted_as_a_held_or_lost_lease()
     {
-        var lease = await TakeAsync(Locks.Mutex("a", new LeaseOptions { MinHold = TimeSpan.FromMinutes(5), Owner = "released-by-hand" }));
-        _events.Report(EventOf(LockEventType.Granted, lease));
+        var lease = await AcquireAsync(Locks.Mutex("a", new LeaseOptions { MinHold = TimeSpan.FromMinutes(5), Owner = "released-by-hand" }));
+        _events.Report(CreateEvent(LockEventType.Granted, lease));
         _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
         await lease.ReleaseAsync();
         _events.ReportReleased(lease, _time.GetUtcNow());
@@ -158,14 +158,14 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _events.Report(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
 
         ReasonsAfterGrace().ShouldBeEmpty();
-        _service.Services.GetRequiredService<EventHistory>().Of("a").Select(one => one.Type)
+        _service.Services.GetRequiredService<EventHistory>().GetEvents("a").Select(one => one.Type)
             .ShouldBe([LockEventType.Forced, LockEventType.Released, LockEventType.Granted]);
     }
 
     [Fact]
-    public async Task A_holder_that_crashes_after_a_deployment_has_lost_its_lease()
+    public async Task Lease_acquired_before_a_restart_is_reported_as_lost_on_expiry()
     {
-        await TakeAsync(Locks.Mutex("a"));
+        await AcquireAsync(Locks.Mutex("a"));
         _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lost);
         await PollAsync();
 
@@ -176,56 +176,56 @@ public sealed class LostLeaseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_missed_lease_that_ended_before_this_replica_started_is_lost()
+    public async Task Lease_that_expired_before_the_instance_started_is_reported_as_lost()
     {
-        var lease = await TakeAsync(Locks.Mutex("a"));
+        var lease = await AcquireAsync(Locks.Mutex("a"));
         _time.Advance(Ttl);
 
-        _events.ReportMissed(lease);
+        _events.ReportGone(lease);
 
         ReasonsAfterGrace().ShouldBe(["expired"]);
     }
 
     [Fact]
-    public async Task Leases_count_as_held_although_a_poll_does_not_list_or_follow_them_all()
+    public async Task Held_lease_count_includes_holders_that_a_poll_does_not_list()
     {
         const string Semaphore = "redislocking.lock.kind=semaphore";
         const int Holders = ILockAdministration.MaxHolders + 7;
         for (var number = 0; number < Holders; number++)
-            await TakeAsync(Locks.Semaphore("s", Holders));
+            await AcquireAsync(Locks.Semaphore("s", Holders));
 
         _time.Advance(TimeSpan.FromSeconds(2));
         await PollAsync();
         _measured.Sum("redislocking.leases.held", Semaphore).ShouldBe(Holders);
-        _events.GiveUpLooking((await Administration.ListAsync()).Locks);
+        _events.StopPolling((await Administration.ListAsync()).Locks);
         _measured.Sum("redislocking.leases.held", Semaphore).ShouldBe(Holders);
         _time.Advance(Ttl);
         await PollAsync();
         _measured.Sum("redislocking.leases.held", Semaphore).ShouldBe(0);
     }
 
-    private async Task<IDetachedLease> TakeAsync(IDistributedLock one) => Locks.Attach((await one.TryAcquireDetachedAsync(TimeSpan.Zero))!);
+    private async Task<IDetachedLease> AcquireAsync(IDistributedLock target) => Locks.Attach((await target.TryAcquireDetachedAsync(TimeSpan.Zero))!);
 
-    private async Task<IDetachedLease> GrantAsync()
+    private async Task<IDetachedLease> AcquireAndReportAsync()
     {
-        var lease = await TakeAsync(Locks.Mutex("a"));
-        _events.Report(EventOf(LockEventType.Granted, lease));
+        var lease = await AcquireAsync(Locks.Mutex("a"));
+        _events.Report(CreateEvent(LockEventType.Granted, lease));
         return lease;
     }
 
-    private LockEvent EventOf(LockEventType type, IDetachedLease lease) =>
+    private LockEvent CreateEvent(LockEventType type, IDetachedLease lease) =>
         new(type, lease.Name.Value, _time.GetUtcNow(), LockForm.Mutex, lease.LeaseId, Token: lease.FencingToken, ExpiresIn: Ttl.TotalSeconds);
 
     // Advance the time first, because a poll proves nothing about a lease that was acquired at the same instant.
     private async Task PollAsync()
     {
         _time.Advance(TimeSpan.FromMilliseconds(1));
-        _events.Look((await Administration.ListAsync()).Locks, _time.GetUtcNow(), _time.GetUtcNow());
+        _events.ApplyPoll((await Administration.ListAsync()).Locks, _time.GetUtcNow(), _time.GetUtcNow());
     }
 
     private IEnumerable<string> ReasonsAfterGrace()
     {
-        _time.Advance(LostLeases.Grace);
-        return _lost.Decide().Select(lease => lease.Reason);
+        _time.Advance(LostLeases.GracePeriod);
+        return _lost.CollectLost().Select(lease => lease.Reason);
     }
 }

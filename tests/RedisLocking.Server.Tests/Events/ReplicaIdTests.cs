@@ -9,19 +9,19 @@ public sealed class ReplicaIdTests
     [InlineData(0)]
     [InlineData(15)]
     [InlineData(int.MaxValue)]
-    public void DatabaseOf_AReplicaOfThisVersion_IsItsDatabase(int database)
+    public void Instance_ID_encodes_its_database_number(int database)
     {
-        var id = ReplicaId.New(database);
+        var id = ReplicaId.Create(database);
 
         id.Length.ShouldBe(ReplicaId.Length);
-        ReplicaId.DatabaseOf(id).ShouldBe(database);
-        ReplicaId.New(database).ShouldNotBe(id);
+        ReplicaId.GetDatabase(id).ShouldBe(database);
+        ReplicaId.Create(database).ShouldNotBe(id);
     }
 
     [Fact]
-    public void DatabaseOf_ARandomGuid_IsUnknown()
+    public void Random_GUID_has_no_database_number()
     {
         for (var attempt = 0; attempt < 1000; attempt++)
-            ReplicaId.DatabaseOf(Guid.NewGuid().ToByteArray()).ShouldBeNull();
+            ReplicaId.GetDatabase(Guid.NewGuid().ToByteArray()).ShouldBeNull();
     }
 }

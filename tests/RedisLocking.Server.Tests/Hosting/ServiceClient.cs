@@ -13,19 +13,19 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
     /// <summary>Creates a client for the same service that sends an API key.</summary>
     public ServiceClient With(string apiKey) => new(address, apiKey);
 
-    public Task<Answer> PostAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
+    public Task<ServiceResponse> PostAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Post, path, body, headers);
 
-    public Task<Answer> GetAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Get, path, body: null, headers);
+    public Task<ServiceResponse> GetAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Get, path, body: null, headers);
 
-    public Task<Answer> PutAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
+    public Task<ServiceResponse> PutAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Put, path, body, headers);
 
-    public Task<Answer> PatchAsync(string path, object? body = null) => SendAsync(HttpMethod.Patch, path, body);
+    public Task<ServiceResponse> PatchAsync(string path, object? body = null) => SendAsync(HttpMethod.Patch, path, body);
 
-    public Task<Answer> DeleteAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Delete, path, body: null, headers);
+    public Task<ServiceResponse> DeleteAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Delete, path, body: null, headers);
 
-    public async Task<Answer> SendAsync(
+    public async Task<ServiceResponse> SendAsync(
         HttpMethod method,
         string path,
         object? body = null,
@@ -42,7 +42,7 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
             request.Headers.TryAddWithoutValidation(name, value);
         using var response = await _http.SendAsync(request, cancellationToken).WithPatience();
         var text = await response.Content.ReadAsStringAsync(cancellationToken).WithPatience();
-        return new Answer(
+        return new ServiceResponse(
             response.StatusCode,
             text.StartsWith('{') ? JsonSerializer.Deserialize<JsonElement>(text) : default,
             text,
@@ -78,7 +78,7 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
 }
 
 /// <summary>Represents a response from the service.</summary>
-internal sealed record Answer(HttpStatusCode Status, JsonElement Json, string Text, IReadOnlyDictionary<string, string> Headers)
+internal sealed record ServiceResponse(HttpStatusCode Status, JsonElement Json, string Text, IReadOnlyDictionary<string, string> Headers)
 {
     public string this[string property] => Json.GetProperty(property).ToString();
 

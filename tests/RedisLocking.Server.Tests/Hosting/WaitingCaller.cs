@@ -8,7 +8,7 @@ internal sealed class WaitingCaller : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _waiting;
 
-    public WaitingCaller(ILockProvider locks, string holds, string waitsFor, string owner = "checkout") => _waiting = WaitAsync(locks, holds, waitsFor, owner);
+    public WaitingCaller(ILockProvider locks, string heldName, string awaitedName, string owner = "checkout") => _waiting = WaitAsync(locks, heldName, awaitedName, owner);
 
     public async ValueTask DisposeAsync()
     {
@@ -17,10 +17,10 @@ internal sealed class WaitingCaller : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task WaitAsync(ILockProvider locks, string holds, string waitsFor, string owner)
+    private async Task WaitAsync(ILockProvider locks, string heldName, string awaitedName, string owner)
     {
         var options = new LeaseOptions { Owner = owner };
-        await using var first = await locks.Mutex(holds, options).AcquireAsync(TimeSpan.Zero, _stop.Token);
-        await using var second = await locks.Mutex(waitsFor, options).AcquireAsync(TimeSpan.FromMinutes(5), _stop.Token);
+        await using var first = await locks.Mutex(heldName, options).AcquireAsync(TimeSpan.Zero, _stop.Token);
+        await using var second = await locks.Mutex(awaitedName, options).AcquireAsync(TimeSpan.FromMinutes(5), _stop.Token);
     }
 }

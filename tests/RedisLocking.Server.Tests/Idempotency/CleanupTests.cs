@@ -11,77 +11,77 @@ namespace RedisLocking.Server.Tests.Idempotency;
 [Tier.System]
 public sealed class CleanupTests : DedicatedRedisTestBase
 {
-    private static readonly object Long = new { ttl = "10m" };
+    private static readonly object LongTtl = new { ttl = "10m" };
     private static readonly (string, string) Key = ("Idempotency-Key", "first");
 
     private readonly RecordedLog _log = new(LogLevel.Information);
     private TcpProxy _network = null!;
-    private TestService _cut = null!, _other = null!;
+    private TestService _interrupted = null!, _other = null!;
 
-    private InterruptedRecords Records => (InterruptedRecords)_cut.Services.GetRequiredService<IIdempotencyRecords>();
+    private InterruptedRecords Records => (InterruptedRecords)_interrupted.Services.GetRequiredService<IIdempotencyRecords>();
 
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _other = DisposeAfterTest(await TestService.StartAsync([$"Redis:ConnectionString={Server.ConnectionString}", .. TestService.LongDeadlines]));
-        _cut = await TestService.StartAsync("Development", [$"Redis:ConnectionString={_network.Endpoint}", TestService.ShortDeadline], services => services
+        _interrupted = await TestService.StartAsync("Development", [$"Redis:ConnectionString={_network.Endpoint}", TestService.ShortDeadline], services => services
             .AddSingleton<ILoggerFactory>(_log)
             .AddSingleton<IIdempotencyRecords>(provider => new InterruptedRecords(ActivatorUtilities.CreateInstance<RedisIdempotencyRecords>(provider))));
-        await Eventually.BecomesTrueAsync(async () => (await _cut.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the replica is connected");
+        await Eventually.BecomesTrueAsync(async () => (await _interrupted.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the replica is connected");
     }
 
     public override async ValueTask DisposeAsync()
     {
-        await _cut.DisposeAsync();
+        await _interrupted.DisposeAsync();
         await base.DisposeAsync();
         _log.Dispose();
     }
 
     [Fact]
-    public async Task A_grant_that_was_not_recorded_is_released_and_its_request_can_be_repeated()
+    public async Task Unrecorded_acquisition_is_released_and_its_request_can_be_retried()
     {
         Records.OnFinish = _ => LoseRedisAsync();
 
-        (await _cut.Http.PostAsync("/v1/locks/a", Long, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await _interrupted.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         _log.Count("released").ShouldBe(0);
         RestoreRedis();
 
         await Eventually.BecomesTrueAsync(
-            async () => (await _other.Http.PostAsync("/v1/locks/a", Long, Key)).Status == HttpStatusCode.Created, "the repeated request is granted");
+            async () => (await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status == HttpStatusCode.Created, "the repeated request is granted");
     }
 
     [Fact]
-    public async Task A_grant_that_a_repeated_request_has_got_meanwhile_is_not_released()
+    public async Task Acquisition_already_returned_to_a_retry_is_not_released()
     {
         Records.OnFinish = async write =>
         {
             await write();
             await LoseRedisAsync();
         };
-        (await _cut.Http.PostAsync("/v1/locks/a", Long, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        var granted = await _other.Http.PostAsync("/v1/locks/a", Long, Key);
+        (await _interrupted.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        var granted = await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key);
 
         RestoreRedis();
         await Eventually.BecomesTrueAsync(() => _log.Count("unconfirmed acquisition of lock 'a' has completed") == 1, "the replica has settled the grant");
-        await _cut.StopAsync();
+        await _interrupted.StopAsync();
 
         (await _other.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
-    public async Task A_request_that_failed_while_it_waited_is_not_in_progress_after_the_outage()
+    public async Task Request_that_failed_while_waiting_can_be_retried_after_the_outage()
     {
-        var held = await _other.Http.PostAsync("/v1/locks/a", Long);
+        var held = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
         var terms = new { wait = "2s" };
-        var waiting = _cut.Http.PostAsync("/v1/locks/a", terms, Key);
+        var waiting = _interrupted.Http.PostAsync("/v1/locks/a", terms, Key);
         await Eventually.BecomesTrueAsync(
             async () => waiting.IsCompleted || (await _other.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
-        Records.IsAway = true;
+        Records.IsUnavailable = true;
         await waiting;
 
         await _other.Http.DeleteAsync(held.Lease);
-        Records.IsAway = false;
+        Records.IsUnavailable = false;
 
         // Without the cleanup, the record would expire after 32 seconds.
         await Eventually.BecomesTrueAsync(
@@ -89,12 +89,12 @@ public sealed class CleanupTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_release_that_failed_goes_on_without_its_client()
+    public async Task Failed_release_is_retried_in_the_background()
     {
-        var granted = await _other.Http.PostAsync("/v1/locks/a", Long);
+        var granted = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
         await LoseRedisAsync();
 
-        (await _cut.Http.DeleteAsync(granted.Lease, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await _interrupted.Http.DeleteAsync(granted.Lease, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         RestoreRedis();
 
         await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
@@ -104,10 +104,10 @@ public sealed class CleanupTests : DedicatedRedisTestBase
     [Fact]
     public async Task Retried_releases_of_one_lease_share_one_cleanup()
     {
-        var acquired = await _other.Http.PostAsync("/v1/locks/a", Long);
+        var acquired = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
         await LoseRedisAsync();
 
-        var responses = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => _cut.Http.DeleteAsync(acquired.Lease, Key)));
+        var responses = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => _interrupted.Http.DeleteAsync(acquired.Lease, Key)));
 
         responses.ShouldAllBe(response => response.Status == HttpStatusCode.ServiceUnavailable);
         _log.Count("The release of lock 'a' failed").ShouldBe(1);
@@ -117,7 +117,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
 
     private async Task LoseRedisAsync()
     {
-        Records.IsAway = true;
+        Records.IsUnavailable = true;
         await _network.RefuseConnectionsAsync();
         _network.DropConnections();
     }
@@ -125,6 +125,6 @@ public sealed class CleanupTests : DedicatedRedisTestBase
     private void RestoreRedis()
     {
         _network.AcceptConnections();
-        Records.IsAway = false;
+        Records.IsUnavailable = false;
     }
 }

@@ -12,17 +12,17 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_retry_has_the_lease_that_the_first_request_had(string store)
+    public async Task Retry_returns_the_lease_of_the_first_request(string store)
     {
         await using var service = await StartAsync(store);
         var key = ("Idempotency-Key", Guid.NewGuid().ToString());
 
         var first = await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, key);
-        var again = await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, key);
+        var retry = await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, key);
 
-        again.Status.ShouldBe(HttpStatusCode.Created);
-        again["lease"].ShouldBe(first["lease"]);
-        again.Token.ShouldBe(first.Token);
+        retry.Status.ShouldBe(HttpStatusCode.Created);
+        retry["lease"].ShouldBe(first["lease"]);
+        retry.Token.ShouldBe(first.Token);
         (await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, ("Idempotency-Key", "another"))).Status.ShouldBe(HttpStatusCode.Conflict);
 
         await service.Http.DeleteAsync(first.Lease);
@@ -31,7 +31,7 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task The_same_key_for_another_request_is_refused(string store)
+    public async Task Reusing_an_idempotency_key_for_a_different_request_returns_422(string store)
     {
         await using var service = await StartAsync(store);
         var key = ("Idempotency-Key", "k");
@@ -50,7 +50,7 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_retry_while_the_first_request_waits_is_told_so_and_one_after_a_conflict_asks_anew(string store)
+    public async Task Retry_gets_409_while_the_first_request_waits_and_runs_again_after_a_conflict(string store)
     {
         await using var service = await StartAsync(store);
         var held = await service.Http.PostAsync("/v1/locks/order:1");
@@ -64,14 +64,14 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Problem.ShouldBe("conflict");
 
         await service.Http.DeleteAsync(held.Lease);
-        var granted = await waiting;
-        granted.Status.ShouldBe(HttpStatusCode.Created);
-        await service.Http.DeleteAsync(granted.Lease);
+        var acquired = await waiting;
+        acquired.Status.ShouldBe(HttpStatusCode.Created);
+        await service.Http.DeleteAsync(acquired.Lease);
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Status.ShouldBe(HttpStatusCode.Created);
     }
 
     [Fact]
-    public async Task Any_replica_repeats_the_answer_and_the_store_cannot_read_it()
+    public async Task Any_instance_replays_the_response_and_Redis_stores_no_secret_in_plain_text()
     {
         var prefix = Guid.NewGuid().ToString("N");
         await using var one = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
@@ -79,9 +79,9 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         var key = ("Idempotency-Key", "6f1b-secret");
 
         var first = await one.Http.PostAsync("/v1/locks/order:1", body: null, key);
-        var again = await other.Http.PostAsync("/v1/locks/order:1", body: null, key);
+        var retry = await other.Http.PostAsync("/v1/locks/order:1", body: null, key);
 
-        again["lease"].ShouldBe(first["lease"]);
+        retry["lease"].ShouldBe(first["lease"]);
         using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         await Task.Yield();
         foreach (var stored in client.GetServer(client.GetEndPoints()[0]).Keys(pattern: $"{prefix}*").ToList())
@@ -95,28 +95,28 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
     /// <remarks>Redis writes the record after the service has timed out, and before the client retries.</remarks>
     [Fact]
     [Tier.System]
-    public async Task A_request_that_was_noted_too_late_can_be_sent_again()
+    public async Task Request_whose_record_was_written_after_a_timeout_can_be_retried()
     {
-        await using var own = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(own, TestService.ShortDeadline);
+        await using var dedicatedRedis = await RedisServer.StartAsync();
+        await using var service = await TestService.StartAsync(dedicatedRedis, TestService.ShortDeadline);
         var key = ("Idempotency-Key", "k");
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Status.ShouldBe(HttpStatusCode.Created);
-        own.Pause();
+        dedicatedRedis.Pause();
         (await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        own.Resume();
+        dedicatedRedis.Resume();
 
-        Answer? again = null;
+        ServiceResponse? retry = null;
         await Eventually.BecomesTrueAsync(
-            async () => (again = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable,
+            async () => (retry = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable,
             "Redis is available");
 
-        again!.Status.ShouldBe(HttpStatusCode.Created);
+        retry!.Status.ShouldBe(HttpStatusCode.Created);
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("a b")]
-    public async Task A_key_that_is_none_is_a_bad_request(string key)
+    public async Task Invalid_idempotency_key_returns_400(string key)
     {
         await using var service = await TestService.StartAsync();
 
@@ -127,19 +127,19 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
     [Theory]
     [InlineData("k", "\"k\"")]
     [InlineData("\"\"", "\"\"\"\"")]
-    public async Task A_key_is_the_same_with_and_without_quotes(string plain, string quoted)
+    public async Task Quoted_and_unquoted_idempotency_keys_are_equal(string plain, string quoted)
     {
         await using var service = await TestService.StartAsync();
 
         var first = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", plain));
-        var again = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", quoted));
+        var retry = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", quoted));
 
         first.Status.ShouldBe(HttpStatusCode.Created);
-        again["lease"].ShouldBe(first["lease"]);
+        retry["lease"].ShouldBe(first["lease"]);
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_read_makes_its_key_unavailable()
+    public async Task Unreadable_idempotency_record_returns_503()
     {
         var prefix = Guid.NewGuid().ToString("N");
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
@@ -147,10 +147,10 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         var record = (await redis.Server.CliAsync("KEYS", $"{prefix}:service:idempotency:*")).Texts.ShouldHaveSingleItem()!;
         await redis.Server.CliAsync("SET", record, new string('x', 100));
 
-        var again = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "k"));
+        var retry = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "k"));
 
-        again.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        again["detail"].ShouldContain("cannot be read");
+        retry.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        retry["detail"].ShouldContain("cannot be read");
     }
 
     private Task<TestService> StartAsync(string store) => store == "redis" ? TestService.StartAsync(redis.Server) : TestService.StartAsync();

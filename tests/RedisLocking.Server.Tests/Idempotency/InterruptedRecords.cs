@@ -15,37 +15,37 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
     /// <summary>Gets or sets a callback that runs before a mark is written.</summary>
     public Func<Task>? BeforeMark { get; set; }
 
-    public bool IsAway { get; set; }
+    public bool IsUnavailable { get; set; }
 
-    private IIdempotencyRecords Store => IsAway ? throw new TimeoutException() : inner;
+    private IIdempotencyRecords Store => IsUnavailable ? throw new TimeoutException() : inner;
 
-    public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
+    public async Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _beginCount);
-        return await Store.BeginAsync(note, lasts, cancellationToken);
+        return await Store.BeginAsync(entry, ttl, cancellationToken);
     }
 
     public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) => await Store.FindAsync(key, cancellationToken);
 
-    public async Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
+    public async Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
-        note.Outcome = outcome;
-        await (OnFinish ?? (write => write()))(() => Store.FinishAsync(note, outcome, lasts));
+        entry.Outcome = outcome;
+        await (OnFinish ?? (write => write()))(() => Store.FinishAsync(entry, outcome, ttl));
         _ = Store;
     }
 
-    public async Task ForgetAsync(RequestNote note) => await Store.ForgetAsync(note);
+    public async Task RemoveAsync(RecordEntry entry) => await Store.RemoveAsync(entry);
 
-    public async Task CloseAsync(RequestNote note) => await Store.CloseAsync(note);
+    public async Task CloseAsync(RecordEntry entry) => await Store.CloseAsync(entry);
 
-    public async Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) =>
-        await Store.ShortenAsync(outcome, lasts, cancellationToken);
+    public async Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) =>
+        await Store.ShortenAsync(outcome, ttl, cancellationToken);
 
-    public async Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken)
+    public async Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken)
     {
         if (BeforeMark is not null)
             await BeforeMark();
-        await Store.MarkAsync(key, lasts, cancellationToken);
+        await Store.MarkAsync(key, ttl, cancellationToken);
     }
 
     public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await Store.IsMarkedAsync(key, cancellationToken);

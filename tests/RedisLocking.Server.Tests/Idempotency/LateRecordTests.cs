@@ -14,7 +14,7 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
-    private readonly RequestNote _request = new(Key, [1]), _other = new(Key, [2]);
+    private readonly RecordEntry _request = new(Key, [1]), _other = new(Key, [2]);
     private readonly Cleanups _cleanups = new(TimeProvider.System, NullLogger<Cleanups>.Instance);
     private TcpProxy _network = null!;
     private StoreConnection _connection = null!;
@@ -36,69 +36,69 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_request_does_not_take_its_own_note_for_that_of_another()
+    public async Task Retried_write_does_not_treat_its_own_record_as_a_duplicate()
     {
         var cut = _network.CutAfterNextRequestContaining(Key);
 
         (await BeginAsync(_request)).ShouldBeNull();
 
         await cut.WithPatience();
-        (await BeginAsync(_other)).ShouldBe(_request.Begun);
+        (await BeginAsync(_other)).ShouldBe(_request.StartValue);
     }
 
     [Fact]
-    public async Task A_late_removal_leaves_the_record_of_the_next_request()
+    public async Task Late_removal_does_not_delete_the_record_of_the_next_request()
     {
         await BeginAsync(_request);
         var first = _network.DetainNextRequestContaining(Key);
-        await _records.ForgetAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithPatience();
         (await BeginAsync(_other)).ShouldBeNull();
 
-        (await RecordAfterAsync(first)).ShouldBe(_other.Begun);
+        (await RecordAfterAsync(first)).ShouldBe(_other.StartValue);
     }
 
     [Fact]
-    public async Task A_late_note_does_not_bring_a_forgotten_request_back()
+    public async Task Late_initial_write_does_not_restore_a_removed_record()
     {
         var first = _network.DetainNextRequestContaining(Key);
         await BeginAsync(_request);
-        await _records.ForgetAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithPatience();
 
         (await RecordAfterAsync(first)).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_late_outcome_does_not_bring_a_forgotten_request_back()
+    public async Task Late_outcome_does_not_restore_a_removed_record()
     {
         await BeginAsync(_request);
         var first = _network.DetainNextRequestContaining(Key);
         await _records.FinishAsync(_request, [3], Hour).WithPatience();
-        await _records.ForgetAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithPatience();
 
         (await RecordAfterAsync(first)).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_request_that_was_refused_is_not_noted_later()
+    public async Task Late_write_does_not_record_a_rejected_request()
     {
         await BeginAsync(_other);
         var first = _network.DetainNextRequestContaining(Key);
-        (await BeginAsync(_request)).ShouldBe(_other.Begun);
-        await _records.ForgetAsync(_other).WithPatience();
+        (await BeginAsync(_request)).ShouldBe(_other.StartValue);
+        await _records.RemoveAsync(_other).WithPatience();
 
         (await RecordAfterAsync(first)).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_request_whose_calls_were_all_answered_leaves_no_key()
+    public async Task Removed_record_leaves_no_key_when_no_call_was_retried()
     {
         await BeginAsync(_request);
-        await _records.ForgetAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithPatience();
 
         (await Server.CliAsync("DBSIZE")).Number.ShouldBe(0);
     }
 
-    private Task<byte[]?> BeginAsync(RequestNote note) => _records.BeginAsync(note, Hour, CancellationToken.None).WithPatience();
+    private Task<byte[]?> BeginAsync(RecordEntry note) => _records.BeginAsync(note, Hour, CancellationToken.None).WithPatience();
 
     private async Task<byte[]?> RecordAfterAsync(DetainedRequest late)
     {

@@ -14,7 +14,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_grant_is_freed_without_its_minimum_hold(string store)
+    public async Task Withdrawal_releases_the_lock_without_its_minimum_hold(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         (await service.Http.PostAsync("/v1/locks/a", new { minHold = "1h" }, Key)).Status.ShouldBe(HttpStatusCode.Created);
@@ -28,7 +28,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_request_that_arrives_after_its_withdrawal_takes_nothing(string store)
+    public async Task Request_that_arrives_after_its_withdrawal_acquires_nothing(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
@@ -42,7 +42,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
     [Theory]
     [Tier.System]
     [MemberData(nameof(Stores))]
-    public async Task A_request_whose_connection_stays_open_does_not_keep_the_lock(string store)
+    public async Task Withdrawn_request_that_is_still_waiting_does_not_keep_the_lock(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var held = await service.Http.PostAsync("/v1/locks/a");
@@ -57,7 +57,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_withdrawal_needs_a_key()
+    public async Task Withdrawal_requires_an_idempotency_key()
     {
         await using var service = await TestService.StartAsync();
 

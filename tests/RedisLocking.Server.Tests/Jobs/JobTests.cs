@@ -17,7 +17,7 @@ public sealed class JobTests(RedisServerFixture redis)
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task An_occurrence_runs_once_for_clients_and_for_the_library(string store)
+    public async Task Occurrence_runs_once_across_HTTP_clients_and_the_library(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         (await service.Http.GetAsync("/v1/jobs/night/report"))["lastStarted"].ShouldBeEmpty();
@@ -45,7 +45,7 @@ public sealed class JobTests(RedisServerFixture redis)
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task A_lost_lease_completes_nothing_and_its_attempt_counts_unless_it_was_cancelled(string store)
+    public async Task Lost_lease_cannot_complete_a_job_and_only_canceled_attempts_are_not_counted(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var twice = new { occurrence = Monday, maxAttempts = 2 };
@@ -69,7 +69,7 @@ public sealed class JobTests(RedisServerFixture redis)
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task The_holder_that_completes_an_earlier_occurrence_is_told_of_its_mistake_and_keeps_its_lease(string store)
+    public async Task Completing_an_older_occurrence_returns_400_and_keeps_the_lease(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var held = await service.Http.PostAsync("/v1/locks/report");
@@ -85,14 +85,14 @@ public sealed class JobTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_wrong_request_is_told_what_is_allowed_and_begins_nothing()
+    public async Task Invalid_job_request_returns_400_and_starts_no_attempt()
     {
         await using var service = await TestService.StartAsync();
         var mutex = await service.Http.PostAsync("/v1/locks/report");
         var permit = await service.Http.PostAsync("/v1/locks/pool", new { permits = 2 });
         var leader = await service.Http.PostAsync("/v1/elections/billing", new { value = "" });
 
-        foreach (var (lease, step, body, expected) in new (Answer, string, object?, string)[]
+        foreach (var (lease, step, body, expected) in new (ServiceResponse, string, object?, string)[]
         {
             (mutex, "begin", null, "a JSON object with occurrence"),
             (mutex, "begin", new { occurrence = (string?)null }, "with its offset"),
@@ -108,9 +108,9 @@ public sealed class JobTests(RedisServerFixture redis)
             (leader, "begin", new { occurrence = Monday }, "one mutex"),
         })
         {
-            var answer = await SendAsync(service, lease, step, body);
-            answer.Status.ShouldBe(HttpStatusCode.BadRequest, expected);
-            answer["detail"].ShouldContain(expected);
+            var response = await SendAsync(service, lease, step, body);
+            response.Status.ShouldBe(HttpStatusCode.BadRequest, expected);
+            response["detail"].ShouldContain(expected);
         }
 
         (await service.Http.GetAsync("/v1/jobs/report"))["attempts"].ShouldBe("0");
@@ -121,7 +121,7 @@ public sealed class JobTests(RedisServerFixture redis)
     [InlineData("read", "rep", HttpStatusCode.OK, HttpStatusCode.Forbidden)]
     [InlineData("store", "rep", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden)]
     [InlineData("lock", "order:", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden)]
-    public async Task A_key_reads_and_runs_jobs_as_its_scope_and_prefix_say(string scope, string prefix, HttpStatusCode reads, HttpStatusCode begins)
+    public async Task Key_allows_only_the_job_operations_in_its_scope_and_prefix(string scope, string prefix, HttpStatusCode readStatus, HttpStatusCode beginStatus)
     {
         var key = NewApiKey.Create();
         await using var service = await TestService.StartAsync(
@@ -133,10 +133,10 @@ public sealed class JobTests(RedisServerFixture redis)
         var lease = await service.Services.GetRequiredService<ILockProvider>().Mutex("report").TryAcquireDetachedAsync(TimeSpan.Zero);
         var handle = JsonSerializer.SerializeToElement(lease).GetString();
 
-        (await client.GetAsync("/v1/jobs/report")).Status.ShouldBe(reads);
-        (await client.PostAsync($"/v1/leases/{handle}/job/begin", new { occurrence = Monday })).Status.ShouldBe(begins);
+        (await client.GetAsync("/v1/jobs/report")).Status.ShouldBe(readStatus);
+        (await client.PostAsync($"/v1/leases/{handle}/job/begin", new { occurrence = Monday })).Status.ShouldBe(beginStatus);
     }
 
-    private static Task<Answer> SendAsync(TestService service, Answer granted, string step, object? body) =>
-        service.Http.PostAsync($"{granted.Lease}/job/{step}", body);
+    private static Task<ServiceResponse> SendAsync(TestService service, ServiceResponse acquired, string step, object? body) =>
+        service.Http.PostAsync($"{acquired.Lease}/job/{step}", body);
 }

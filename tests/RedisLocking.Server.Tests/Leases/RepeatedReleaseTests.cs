@@ -12,7 +12,7 @@ public sealed class RepeatedReleaseTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task With_a_key_a_repeated_release_is_a_release(string store)
+    public async Task Release_retried_with_the_same_idempotency_key_returns_204(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var first = await service.Http.PostAsync("/v1/locks/a");
@@ -28,13 +28,13 @@ public sealed class RepeatedReleaseTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_lease_that_was_taken_away_before_is_gone_with_a_key_too(string store)
+    public async Task Release_of_a_force_released_lease_returns_410_even_with_an_idempotency_key(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
-        var granted = await service.Http.PostAsync("/v1/locks/a");
+        var acquired = await service.Http.PostAsync("/v1/locks/a");
         await service.Http.DeleteAsync("/v1/locks/a");
 
         for (var time = 0; time < 2; time++)
-            (await service.Http.DeleteAsync(granted.Lease, ("Idempotency-Key", "k"))).Status.ShouldBe(HttpStatusCode.Gone);
+            (await service.Http.DeleteAsync(acquired.Lease, ("Idempotency-Key", "k"))).Status.ShouldBe(HttpStatusCode.Gone);
     }
 }

@@ -11,18 +11,18 @@ namespace RedisLocking.Server.Tests.Limits;
 public sealed class LimitTests
 {
     [Fact]
-    public async Task More_requests_than_may_wait_are_refused_at_once()
+    public async Task Requests_above_MaxWaiting_get_429_immediately()
     {
         await using var service = await TestService.StartAsync("Service:MaxWaiting=50", "Service:RequestsPerSecond=100000");
         var held = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
-        var room = service.Services.GetRequiredService<WaiterLimit>();
+        var waiterLimit = service.Services.GetRequiredService<WaiterLimit>();
         var waiting = Enumerable.Range(0, 50).Select(_ => service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })).ToList();
-        await Eventually.BecomesTrueAsync(() => room.Count == 50, "all wait");
+        await Eventually.BecomesTrueAsync(() => waiterLimit.Count == 50, "all wait");
 
-        var refused = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })));
+        var rejected = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })));
 
-        refused.ShouldAllBe(
-            answer => answer.Status == HttpStatusCode.TooManyRequests && answer.Headers["Retry-After"] == "1" && answer.Problem == "too-many-requests");
+        rejected.ShouldAllBe(
+            response => response.Status == HttpStatusCode.TooManyRequests && response.Headers["Retry-After"] == "1" && response.Problem == "too-many-requests");
         (await service.Http.PostAsync("/v1/locks/b", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.TooManyRequests);
         (await service.Http.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Created);
 
@@ -36,25 +36,25 @@ public sealed class LimitTests
             await service.Http.DeleteAsync((await served).Lease);
         }
 
-        room.Count.ShouldBe(0);
+        waiterLimit.Count.ShouldBe(0);
     }
 
     [Fact]
-    public async Task More_requests_a_second_than_a_key_may_send_are_refused()
+    public async Task Requests_above_the_rate_limit_get_429()
     {
         await using var service = await TestService.StartAsync("Service:RequestsPerSecond=20");
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.GetAsync("/v1/locks/a")));
+        var responses = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.GetAsync("/v1/locks/a")));
 
-        answers.Count(answer => answer.Status == HttpStatusCode.TooManyRequests).ShouldBeGreaterThan(0);
-        answers.Count(answer => answer.Status == HttpStatusCode.NotFound).ShouldBeGreaterThanOrEqualTo(20);
+        responses.Count(response => response.Status == HttpStatusCode.TooManyRequests).ShouldBeGreaterThan(0);
+        responses.Count(response => response.Status == HttpStatusCode.NotFound).ShouldBeGreaterThanOrEqualTo(20);
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are accepted again");
     }
 
     [Fact]
-    public async Task Whoever_signs_in_is_asked_for_a_key_while_callers_without_one_are_limited()
+    public async Task Sign_in_endpoint_returns_401_while_anonymous_callers_are_rate_limited()
     {
         await using var service = await TestService.StartAsync(
             "Service:ApiKeys:0:Name=one", $"Service:ApiKeys:0:Hash=sha256:{new string('0', 64)}", "Service:ApiKeys:0:Scopes:0=read");
@@ -62,7 +62,7 @@ public sealed class LimitTests
         var others = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => service.Http.GetAsync("/v1/locks")));
         var signingIn = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.GetAsync("/v1/service")));
 
-        others.ShouldContain(answer => answer.Status == HttpStatusCode.TooManyRequests);
-        signingIn.ShouldAllBe(answer => answer.Status == HttpStatusCode.Unauthorized);
+        others.ShouldContain(response => response.Status == HttpStatusCode.TooManyRequests);
+        signingIn.ShouldAllBe(response => response.Status == HttpStatusCode.Unauthorized);
     }
 }

@@ -28,13 +28,13 @@ public sealed class MemoryBudgetTests : IDisposable
     [Fact]
     public async Task Slow_client_is_disconnected_only_while_another_request_is_queued()
     {
-        using var slow = await _budget.TakeAsync(new DefaultHttpContext(), Limit);
+        using var slow = await _budget.ReserveAsync(new DefaultHttpContext(), Limit);
         slow.StartTransfer();
 
         _time.Advance(TimeSpan.FromMinutes(1));
         _log.CountEvent(DisconnectedEventId).ShouldBe(0);
 
-        var queued = _budget.TakeAsync(new DefaultHttpContext(), Limit).AsTask();
+        var queued = _budget.ReserveAsync(new DefaultHttpContext(), Limit).AsTask();
         _time.Advance(TimeSpan.FromSeconds(3));
         _log.CountEvent(DisconnectedEventId).ShouldBe(1);
 
@@ -45,10 +45,10 @@ public sealed class MemoryBudgetTests : IDisposable
     [Fact]
     public async Task Queued_request_gets_429_and_a_holder_that_is_not_waiting_for_its_client_stays_connected()
     {
-        using var holder = await _budget.TakeAsync(new DefaultHttpContext(), Limit);
+        using var holder = await _budget.ReserveAsync(new DefaultHttpContext(), Limit);
         holder.StartTransfer();
         holder.EndTransfer();
-        var queued = _budget.TakeAsync(new DefaultHttpContext(), Limit).AsTask();
+        var queued = _budget.ReserveAsync(new DefaultHttpContext(), Limit).AsTask();
 
         await Eventually.BecomesTrueAsync(AdvanceAndCheck, "the request is rejected");
 

@@ -14,24 +14,24 @@ namespace RedisLocking.Server.Tests.Limits;
 public sealed class MemoryTests
 {
     [Fact]
-    public async Task Large_bodies_wait_for_their_turn_and_too_many_are_refused()
+    public async Task Large_bodies_are_queued_and_get_429_when_the_queue_is_full()
     {
         const int megabyte = 1024 * 1024;
         using var memory = TestMemory.Create(limit: 8 * megabyte, new FakeTimeProvider());
-        using var first = await memory.EnterAsync(new DefaultHttpContext(), 8 * megabyte);
-        var waiting = Enumerable.Range(0, 32).Select(_ => memory.EnterAsync(new DefaultHttpContext(), megabyte).AsTask()).ToList();
+        using var first = await memory.ReserveBodyAsync(new DefaultHttpContext(), 8 * megabyte);
+        var waiting = Enumerable.Range(0, 32).Select(_ => memory.ReserveBodyAsync(new DefaultHttpContext(), megabyte).AsTask()).ToList();
 
-        var refused = await Should.ThrowAsync<ProblemException>(async () => await memory.EnterAsync(new DefaultHttpContext(), megabyte));
+        var rejected = await Should.ThrowAsync<ProblemException>(async () => await memory.ReserveBodyAsync(new DefaultHttpContext(), megabyte));
 
-        refused.Status.ShouldBe(StatusCodes.Status429TooManyRequests);
-        waiting.ShouldAllBe(one => !one.IsCompleted);
+        rejected.Status.ShouldBe(StatusCodes.Status429TooManyRequests);
+        waiting.ShouldAllBe(task => !task.IsCompleted);
         first.Dispose();
         await Task.WhenAll(waiting.Take(8)).WithPatience();
-        waiting.Skip(8).ShouldAllBe(one => !one.IsCompleted);
+        waiting.Skip(8).ShouldAllBe(task => !task.IsCompleted);
     }
 
     [Fact]
-    public async Task A_body_without_a_length_is_read_whole()
+    public async Task Body_without_Content_Length_is_read_completely()
     {
         await using var service = await TestService.StartAsync();
         var value = $"\"{new string('a', 500_000)}\"";
@@ -43,19 +43,19 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public async Task More_listeners_than_may_listen_are_refused()
+    public async Task Event_listeners_above_the_limit_get_429()
     {
         await using var service = await TestService.StartAsync();
         var feed = service.Services.GetRequiredService<EventFeed>();
-        var listeners = Enumerable.Range(0, EventFeed.MostListeners).Select(_ => feed.TrySubscribe().ShouldNotBeNull()).ToList();
+        var listeners = Enumerable.Range(0, EventFeed.MaxListeners).Select(_ => feed.TrySubscribe().ShouldNotBeNull()).ToList();
 
-        var refused = await service.Http.GetAsync("/v1/events");
+        var rejected = await service.Http.GetAsync("/v1/events");
         listeners[0].Dispose();
         listeners[0].Dispose();
-        await using var heard = await service.Http.ListenAsync();
+        await using var events = await service.Http.ListenAsync();
 
-        refused.Status.ShouldBe(HttpStatusCode.TooManyRequests);
-        refused.Headers["Retry-After"].ShouldBe("1");
+        rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
+        rejected.Headers["Retry-After"].ShouldBe("1");
         feed.TrySubscribe().ShouldBeNull();
     }
 

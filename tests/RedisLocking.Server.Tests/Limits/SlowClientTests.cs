@@ -45,7 +45,7 @@ public sealed class SlowClientTests : IAsyncLifetime
     {
         using var client = await StalledClient.StartAsync(_service, "GET /v1/kv/large");
 
-        await ShouldCompleteAfterDisconnectAsync(Memory.EnterAnswerAsync(new DefaultHttpContext(), Budget).AsTask());
+        await ShouldCompleteAfterDisconnectAsync(Memory.ReserveResponseAsync(new DefaultHttpContext(), Budget).AsTask());
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class SlowClientTests : IAsyncLifetime
         using var client = await StalledClient.StartAsync(
             _service, "PUT /v1/kv/large", "If-Match: *", "Content-Type: application/json", $"Content-Length: {Megabyte}", "Expect: 100-continue");
 
-        await ShouldCompleteAfterDisconnectAsync(Memory.EnterAsync(new DefaultHttpContext(), Budget).AsTask());
+        await ShouldCompleteAfterDisconnectAsync(Memory.ReserveBodyAsync(new DefaultHttpContext(), Budget).AsTask());
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class SlowClientTests : IAsyncLifetime
 
         async Task<bool> TryQueueAsync()
         {
-            queued = Memory.EnterMessageAsync(new DefaultHttpContext(), Budget, CancellationToken.None).AsTask();
+            queued = Memory.ReserveMessageAsync(new DefaultHttpContext(), Budget, CancellationToken.None).AsTask();
             if (!queued.IsCompleted)
                 return true;
             (await queued).Dispose();
@@ -95,7 +95,7 @@ public sealed class SlowClientTests : IAsyncLifetime
     [Fact]
     public async Task Values_can_be_read_while_listeners_use_their_whole_budget()
     {
-        using var listeners = await Memory.EnterMessageAsync(new DefaultHttpContext(), Budget, CancellationToken.None);
+        using var listeners = await Memory.ReserveMessageAsync(new DefaultHttpContext(), Budget, CancellationToken.None);
 
         (await _service.Http.GetAsync("/v1/kv/small")).Status.ShouldBe(HttpStatusCode.OK);
     }

@@ -16,18 +16,18 @@ public sealed class StalledRedisTests
     private const int Budget = 8;
 
     [Fact]
-    public async Task Reads_that_have_timed_out_count_until_Redis_has_answered_them()
+    public async Task Timed_out_reads_hold_their_memory_until_Redis_replies()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await StartAsync(redis);
         await redis.CliAsync("CONFIG", "RESETSTAT");
         redis.Pause();
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 150).Select(number => number % 2 == 0
+        var responses = await Task.WhenAll(Enumerable.Range(0, 150).Select(number => number % 2 == 0
             ? service.Http.GetAsync("/v1/kv/a")
             : service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" } } })));
 
-        answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.ServiceUnavailable && answer.Headers.ContainsKey("Retry-After"));
+        responses.ShouldAllBe(response => response.Status == HttpStatusCode.ServiceUnavailable && response.Headers.ContainsKey("Retry-After"));
         redis.Resume();
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.PostAsync("/v1/sequences/last")).Status == HttpStatusCode.OK, "Redis has replied to all previous calls");
@@ -37,7 +37,7 @@ public sealed class StalledRedisTests
     }
 
     [Fact]
-    public async Task They_count_no_longer_when_the_connection_is_gone()
+    public async Task Timed_out_reads_release_their_memory_when_the_connection_closes()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await StartAsync(redis);
@@ -54,7 +54,7 @@ public sealed class StalledRedisTests
         var service = await TestService.StartAsync(
             "Development",
             [$"Redis:ConnectionString={redis.ConnectionString}", "Store:OperationDeadline=1s"],
-            services => services.AddSingleton(_ => TestMemory.Create(Budget * Filling.Megabyte, TimeProvider.System)));
+            services => services.AddSingleton(_ => TestMemory.Create(Budget * RedisMemoryHelpers.Megabyte, TimeProvider.System)));
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/kv/a")).Status == HttpStatusCode.NotFound, "it is connected");
         return service;
     }
@@ -66,7 +66,7 @@ public sealed class StalledRedisTests
     {
         try
         {
-            using var reservation = await memory.EnterAnswerAsync(new DefaultHttpContext(), Budget * Filling.Megabyte);
+            using var reservation = await memory.ReserveResponseAsync(new DefaultHttpContext(), Budget * RedisMemoryHelpers.Megabyte);
             return true;
         }
         catch (ProblemException)

@@ -44,7 +44,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
 
         rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
         rejected.Headers["Retry-After"].ShouldBe("1");
-        Limit.Refused.ShouldBe(1);
+        Limit.Rejected.ShouldBe(1);
         (await _service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.Created);
 
         await _service.Http.DeleteAsync(leader.Lease);
@@ -60,7 +60,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
         await UntilWaitingAsync();
 
         var memory = _service.Services.GetRequiredService<BodyMemory>();
-        using var wholeBudget = await memory.EnterAsync(new DefaultHttpContext(), BodyBudget).WithPatience();
+        using var wholeBudget = await memory.ReserveBodyAsync(new DefaultHttpContext(), BodyBudget).WithPatience();
 
         candidate.IsCompleted.ShouldBeFalse();
         await _service.Http.DeleteAsync(leader.Lease);
@@ -101,7 +101,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
         var retry = await _service.Http.PostAsync("/v1/locks/a", body, ("Idempotency-Key", "first"));
 
         retry.Lease.ShouldBe(first.Lease);
-        Limit.Refused.ShouldBe(0);
+        Limit.Rejected.ShouldBe(0);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
     private WaiterLimit.Admission ReserveAllExcept(int bytes) =>
         Limit.TryEnter(new DefaultHttpContext(), WaiterBudget - WaiterLimit.BytesPerRequest - bytes).ShouldNotBeNull();
 
-    private Task<Answer> CampaignAsync(string value) => _service.Http.PostAsync("/v1/elections/billing", new { value, ttl = "10m", wait = "55s" });
+    private Task<ServiceResponse> CampaignAsync(string value) => _service.Http.PostAsync("/v1/elections/billing", new { value, ttl = "10m", wait = "55s" });
 
     private Task UntilWaitingAsync() =>
         Eventually.BecomesTrueAsync(async () => (await _service.Http.GetAsync("/v1/locks/billing"))["waiters"] == "1", "the candidate waits");

@@ -12,49 +12,49 @@ public sealed class AcquireTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_lock_is_taken_refused_renewed_and_released(string store)
+    public async Task Lock_can_be_acquired_renewed_and_released_and_rejects_a_second_caller(string store)
     {
         await using var service = await StartAsync(store);
 
-        var granted = await service.Http.PostAsync("/v1/locks/order:42", new { ttl = "20s", owner = "job-7" });
-        granted.Status.ShouldBe(HttpStatusCode.Created);
-        granted.Lease.ShouldBe($"/v1/leases/{granted["lease"]}");
-        granted["name"].ShouldBe("order:42");
-        granted.Json.GetProperty("expiresIn").GetDouble().ShouldBe(20);
+        var acquired = await service.Http.PostAsync("/v1/locks/order:42", new { ttl = "20s", owner = "job-7" });
+        acquired.Status.ShouldBe(HttpStatusCode.Created);
+        acquired.Lease.ShouldBe($"/v1/leases/{acquired["lease"]}");
+        acquired["name"].ShouldBe("order:42");
+        acquired.Json.GetProperty("expiresIn").GetDouble().ShouldBe(20);
 
-        var refused = await service.Http.PostAsync("/v1/locks/order:42");
-        refused.Status.ShouldBe(HttpStatusCode.Conflict);
-        refused.Problem.ShouldBe("conflict");
-        refused.Headers["Retry-After"].ShouldBe("1");
-        refused.Headers["Content-Type"].ShouldStartWith("application/problem+json");
+        var rejected = await service.Http.PostAsync("/v1/locks/order:42");
+        rejected.Status.ShouldBe(HttpStatusCode.Conflict);
+        rejected.Problem.ShouldBe("conflict");
+        rejected.Headers["Retry-After"].ShouldBe("1");
+        rejected.Headers["Content-Type"].ShouldStartWith("application/problem+json");
 
-        foreach (var answer in new[] { await service.Http.PutAsync(granted.Lease), await service.Http.GetAsync(granted.Lease) })
+        foreach (var response in new[] { await service.Http.PutAsync(acquired.Lease), await service.Http.GetAsync(acquired.Lease) })
         {
-            answer.Status.ShouldBe(HttpStatusCode.OK);
-            answer.Token.ShouldBe(granted.Token);
-            answer["owner"].ShouldBe("job-7");
-            answer.Json.GetProperty("expiresIn").GetDouble().ShouldBeInRange(0.001, 20);
-            answer.Text.ShouldNotContain(granted["lease"]);
+            response.Status.ShouldBe(HttpStatusCode.OK);
+            response.Token.ShouldBe(acquired.Token);
+            response["owner"].ShouldBe("job-7");
+            response.Json.GetProperty("expiresIn").GetDouble().ShouldBeInRange(0.001, 20);
+            response.Text.ShouldNotContain(acquired["lease"]);
         }
 
-        (await service.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.DeleteAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
         foreach (var gone in new[]
         {
-            await service.Http.DeleteAsync(granted.Lease),
-            await service.Http.PutAsync(granted.Lease),
-            await service.Http.GetAsync(granted.Lease),
+            await service.Http.DeleteAsync(acquired.Lease),
+            await service.Http.PutAsync(acquired.Lease),
+            await service.Http.GetAsync(acquired.Lease),
         })
         {
             gone.Status.ShouldBe(HttpStatusCode.Gone);
             gone.Problem.ShouldBe("lease-gone");
         }
 
-        (await service.Http.PostAsync("/v1/locks/order:42")).Token.ShouldBeGreaterThan(granted.Token);
+        (await service.Http.PostAsync("/v1/locks/order:42")).Token.ShouldBeGreaterThan(acquired.Token);
     }
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Who_waits_is_handed_the_lock_on_release(string store)
+    public async Task Waiting_request_acquires_the_lock_on_release(string store)
     {
         await using var service = await StartAsync(store);
         var first = await service.Http.PostAsync("/v1/locks/order:42");
@@ -69,15 +69,15 @@ public sealed class AcquireTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_client_that_hangs_up_leaves_the_queue(string store)
+    public async Task Client_that_disconnects_leaves_the_queue(string store)
     {
         await using var service = await StartAsync(store);
         var first = await service.Http.PostAsync("/v1/locks/order:42");
-        using var hangUp = new CancellationTokenSource();
-        var second = service.Http.SendAsync(HttpMethod.Post, "/v1/locks/order:42", new { wait = "50s" }, cancellationToken: hangUp.Token);
+        using var disconnect = new CancellationTokenSource();
+        var second = service.Http.SendAsync(HttpMethod.Post, "/v1/locks/order:42", new { wait = "50s" }, cancellationToken: disconnect.Token);
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:42"))["waiters"] == "1", "the second request waits");
 
-        await hangUp.CancelAsync();
+        await disconnect.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(second);
 
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:42"))["waiters"] == "0", "the queue is empty");
@@ -87,7 +87,7 @@ public sealed class AcquireTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Readers_share_a_lock_and_a_semaphore_counts(string store)
+    public async Task Readers_share_a_lock_and_a_semaphore_limits_its_holders(string store)
     {
         await using var service = await StartAsync(store);
 
@@ -107,12 +107,12 @@ public sealed class AcquireTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_lease_that_nobody_renews_ends(string store)
+    public async Task Lease_expires_without_renewal(string store)
     {
         await using var service = await StartAsync(store);
-        var granted = await service.Http.PostAsync("/v1/locks/order:42", new { ttl = "100ms" });
+        var acquired = await service.Http.PostAsync("/v1/locks/order:42", new { ttl = "100ms" });
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease has expired");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync(acquired.Lease)).Status == HttpStatusCode.Gone, "the lease has expired");
     }
 
     private Task<TestService> StartAsync(string store) => store == "redis" ? TestService.StartAsync(redis.Server) : TestService.StartAsync();

@@ -39,15 +39,15 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("{'ttl': '5s'}", "at line 1, character 2: texts and names need straight double quotes")]
     [InlineData("{“ttl”: “5s”}", "texts and names need straight double quotes")]
     [InlineData("{\"owner\": \"a\nb\"}", "a text must not contain a line break")]
-    public async Task A_body_that_is_wrong_is_told_what_is_allowed(string body, string expected)
+    public async Task Invalid_acquire_body_returns_400_with_the_allowed_values(string body, string expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PostAsync("/v1/locks/a", new StringContent(body, Encoding.UTF8, "application/json"));
+        var response = await service.Http.PostAsync("/v1/locks/a", new StringContent(body, Encoding.UTF8, "application/json"));
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer.Problem.ShouldBe("bad-request");
-        answer["detail"].ShouldContain(expected);
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response.Problem.ShouldBe("bad-request");
+        response["detail"].ShouldContain(expected);
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
     }
 
@@ -55,14 +55,14 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("/v1/locks/a", """{"wait":"2s"}""")]
     [InlineData("/v1/locks/a", """{"wait":"999999999999h"}""")]
     [InlineData("/v1/elections/a", """{"wait":"2s","value":""}""")]
-    public async Task A_wait_that_is_too_long_is_told_the_limit_in_seconds(string path, string body)
+    public async Task Wait_above_the_limit_returns_400_with_the_limit_in_seconds(string path, string body)
     {
         await using var service = await TestService.StartAsync("Service:MaxWait=1500ms");
 
-        var answer = await service.Http.PostAsync(path, new StringContent(body, Encoding.UTF8, "application/json"));
+        var response = await service.Http.PostAsync(path, new StringContent(body, Encoding.UTF8, "application/json"));
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer.Json.GetProperty("maxWait").GetDouble().ShouldBe(1.5);
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response.Json.GetProperty("maxWait").GetDouble().ShouldBe(1.5);
     }
 
     [Theory]
@@ -74,30 +74,30 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("%0A", "\n")]
     [InlineData("a//b", "a//b")]
     [InlineData("{order:42}", "{order:42}")]
-    public async Task A_name_may_hold_anything(string path, string name)
+    public async Task Lock_name_can_contain_special_characters(string path, string name)
     {
         await using var service = await TestService.StartAsync();
 
-        var granted = await service.Http.PostAsync($"/v1/locks/{path}");
+        var acquired = await service.Http.PostAsync($"/v1/locks/{path}");
 
-        granted.Status.ShouldBe(HttpStatusCode.Created);
-        granted["name"].ShouldBe(name);
+        acquired.Status.ShouldBe(HttpStatusCode.Created);
+        acquired["name"].ShouldBe(name);
         (await service.Http.GetAsync($"/v1/locks/{Uri.EscapeDataString(name)}"))["name"].ShouldBe(name);
-        (await service.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.DeleteAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("%e2%82")]
     [InlineData("%C0%AF")]
-    public async Task A_name_that_is_none_is_a_bad_request(string path)
+    public async Task Invalid_lock_name_returns_400(string path)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PostAsync($"/v1/locks/{path}");
+        var response = await service.Http.PostAsync($"/v1/locks/{path}");
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer["detail"].ShouldContain("The path does not end with a valid lock name");
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response["detail"].ShouldContain("The path does not end with a valid lock name");
     }
 
     [Theory]
@@ -106,10 +106,10 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("%4")]
     [InlineData("%+1")]
     [InlineData("%ff")]
-    public void Decode_TextThatIsNotPercentEncodedUtf8_IsRefused(string text) => Should.Throw<ArgumentException>(() => PercentText.Decode(text));
+    public void Decode_InvalidPercentEncodedUtf8_Throws(string text) => Should.Throw<ArgumentException>(() => PercentText.Decode(text));
 
     [Fact]
-    public async Task The_longest_name_is_1024_bytes()
+    public async Task Lock_name_is_limited_to_1024_bytes()
     {
         await using var service = await TestService.StartAsync();
 
@@ -121,42 +121,42 @@ public sealed class BadInputTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_body_of_a_megabyte_is_too_large()
+    public async Task Acquire_body_of_one_megabyte_returns_413()
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PostAsync("/v1/locks/a", new StringContent(new string(' ', 1024 * 1024), Encoding.UTF8, "application/json"));
+        var response = await service.Http.PostAsync("/v1/locks/a", new StringContent(new string(' ', 1024 * 1024), Encoding.UTF8, "application/json"));
 
-        answer.Status.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
-        answer.Headers["Content-Type"].ShouldStartWith("application/problem+json");
+        response.Status.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
+        response.Headers["Content-Type"].ShouldStartWith("application/problem+json");
     }
 
     [Fact]
-    public async Task A_body_of_another_kind_is_told_which_one_to_send()
+    public async Task Unsupported_content_type_returns_415()
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PostAsync("/v1/locks/a", new StringContent("ttl=5s", Encoding.UTF8, "application/x-www-form-urlencoded"));
+        var response = await service.Http.PostAsync("/v1/locks/a", new StringContent("ttl=5s", Encoding.UTF8, "application/x-www-form-urlencoded"));
 
-        answer.Status.ShouldBe(HttpStatusCode.UnsupportedMediaType);
-        answer["detail"].ShouldContain("application/json");
+        response.Status.ShouldBe(HttpStatusCode.UnsupportedMediaType);
+        response["detail"].ShouldContain("application/json");
     }
 
     [Theory]
     [InlineData("abc")]
     [InlineData("%20")]
     [InlineData("..%2F..")]
-    public async Task A_handle_that_is_none_is_a_bad_request(string handle)
+    public async Task Invalid_lease_handle_returns_400(string handle)
     {
         await using var service = await TestService.StartAsync();
 
-        foreach (var answer in new[]
+        foreach (var response in new[]
         {
             await service.Http.GetAsync($"/v1/leases/{handle}"),
             await service.Http.PutAsync($"/v1/leases/{handle}"),
             await service.Http.DeleteAsync($"/v1/leases/{handle}"),
         })
-            answer.Status.ShouldBe(HttpStatusCode.BadRequest);
+            response.Status.ShouldBe(HttpStatusCode.BadRequest);
     }
 
     [Theory]
@@ -168,21 +168,21 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("GET", "/v1/locks/free", 404)]
     [InlineData("DELETE", "/v1/locks/free", 404)]
     [InlineData("PATCH", "/v1/locks/a", 405)]
-    public async Task What_is_not_there_is_a_problem_with_a_code(string method, string path, int status)
+    public async Task Invalid_query_route_or_method_returns_a_problem_type(string method, string path, int status)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.SendAsync(new HttpMethod(method), path);
+        var response = await service.Http.SendAsync(new HttpMethod(method), path);
 
-        ((int)answer.Status).ShouldBe(status);
-        answer["type"].ShouldStartWith("urn:redislocking:problem:");
+        ((int)response.Status).ShouldBe(status);
+        response["type"].ShouldStartWith("urn:redislocking:problem:");
     }
 
     [Theory]
     [InlineData("utf-16", "The body is UTF-16, and JSON must be UTF-8.")]
     [InlineData("latin1", "The body is not UTF-8 at line 1, character 12. JSON must be UTF-8, and not Latin-1 or Windows-1252.")]
     [InlineData("utf-8", null)]
-    public async Task A_body_in_another_encoding_is_told_so(string encoding, string? expected)
+    public async Task Body_that_is_not_UTF8_returns_400_with_the_encoding(string encoding, string? expected)
     {
         await using var service = await TestService.StartAsync();
         var text = Encoding.GetEncoding(encoding);
@@ -191,21 +191,21 @@ public sealed class BadInputTests(RedisServerFixture redis)
             Headers = { ContentType = new("application/json") },
         };
 
-        var answer = await service.Http.PostAsync("/v1/locks/a", body);
+        var response = await service.Http.PostAsync("/v1/locks/a", body);
 
-        answer.Status.ShouldBe(expected is null ? HttpStatusCode.Created : HttpStatusCode.BadRequest);
-        answer[expected is null ? "owner" : "detail"].ShouldBe(expected ?? "Müller");
+        response.Status.ShouldBe(expected is null ? HttpStatusCode.Created : HttpStatusCode.BadRequest);
+        response[expected is null ? "owner" : "detail"].ShouldBe(expected ?? "Müller");
     }
 
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task A_lock_that_is_held_as_another_kind_is_neither_a_conflict_nor_an_outage(string store)
+    public async Task Lock_held_as_a_different_kind_returns_422(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PostAsync("/v1/locks/a");
 
-        foreach (var (answer, asked) in new[]
+        foreach (var (response, requestedKind) in new[]
                  {
                      (await service.Http.PostAsync("/v1/locks/a", new { permits = 2 }), "a semaphore"),
                      (await service.Http.PostAsync("/v1/locks/a", new { mode = "read", wait = "50s" }), "a readers-writer lock"),
@@ -213,9 +213,9 @@ public sealed class BadInputTests(RedisServerFixture redis)
                      (await service.Http.GetAsync("/v1/elections/a"), "an election"),
                  })
         {
-            answer.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
-            answer.Problem.ShouldBe("other-kind");
-            answer["detail"].ShouldBe($"Lock 'a' is held as a mutex and was asked for as {asked}: a name stands for one kind of lock.");
+            response.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
+            response.Problem.ShouldBe("other-kind");
+            response["detail"].ShouldBe($"Lock 'a' is held as a mutex and was asked for as {requestedKind}: a name stands for one kind of lock.");
         }
     }
 }

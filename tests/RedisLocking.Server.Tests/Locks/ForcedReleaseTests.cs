@@ -12,14 +12,14 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Requests))]
-    public async Task A_repeated_request_takes_nothing_from_the_next_holder(string store, bool namesLease)
+    public async Task Duplicate_force_release_does_not_affect_the_next_holder(string store, bool specifiesLease)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         var waiting = service.Http.PostAsync("/v1/locks/a", new { ttl = "10m", wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "one waits");
         var holder = (await service.Http.GetAsync("/v1/locks/a")).Json.GetProperty("holders")[0].GetProperty("leaseId").GetString()!;
-        var path = namesLease ? $"/v1/locks/a?lease={Uri.EscapeDataString(holder)}" : "/v1/locks/a";
+        var path = specifiesLease ? $"/v1/locks/a?lease={Uri.EscapeDataString(holder)}" : "/v1/locks/a";
 
         var forced = await service.Http.DeleteAsync(path);
         var next = await waiting;
@@ -32,15 +32,15 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_lease_that_does_not_hold_the_lock_is_gone_and_nobody_loses_it()
+    public async Task Force_release_of_a_lease_that_does_not_hold_the_lock_returns_410()
     {
         await using var service = await TestService.StartAsync();
-        var granted = await service.Http.PostAsync("/v1/locks/a");
+        var acquired = await service.Http.PostAsync("/v1/locks/a");
 
-        var refused = await service.Http.DeleteAsync("/v1/locks/a?lease=another");
+        var rejected = await service.Http.DeleteAsync("/v1/locks/a?lease=another");
 
-        refused.Status.ShouldBe(HttpStatusCode.Gone);
-        refused.Problem.ShouldBe("lease-gone");
-        (await service.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        rejected.Status.ShouldBe(HttpStatusCode.Gone);
+        rejected.Problem.ShouldBe("lease-gone");
+        (await service.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 }

@@ -14,19 +14,19 @@ public sealed class NoticeTests
     [InlineData("%20import-a", "leading or trailing white space")]
     [InlineData("import%E2%80%8B-a", "zero-width characters")]
     [InlineData("cafe%CC%81", "combining accents")]
-    public async Task A_name_with_something_that_nobody_sees_is_pointed_out(string path, string expected)
+    public async Task Name_with_invisible_characters_produces_a_notice(string path, string expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var granted = await service.Http.PostAsync($"/v1/locks/{path}");
+        var acquired = await service.Http.PostAsync($"/v1/locks/{path}");
 
-        granted.Status.ShouldBe(HttpStatusCode.Created);
-        granted.Headers[Header].ShouldContain(expected);
-        granted.Headers[Header].ShouldContain("compared byte by byte");
+        acquired.Status.ShouldBe(HttpStatusCode.Created);
+        acquired.Headers[Header].ShouldContain(expected);
+        acquired.Headers[Header].ShouldContain("compared byte by byte");
     }
 
     [Fact]
-    public async Task Two_names_that_look_the_same_are_pointed_out_to_who_may_use_both()
+    public async Task Names_that_differ_only_in_case_produce_a_notice()
     {
         await using var service = await TestService.StartAsync();
 
@@ -42,15 +42,15 @@ public sealed class NoticeTests
     [InlineData("DELETE", null)]
     [InlineData("DELETE", "/v1/locks/a")]
     [InlineData("GET", "/v1/locks")]
-    public async Task A_body_that_the_route_does_not_read_is_pointed_out(string method, string? path)
+    public async Task Ignored_request_body_produces_a_notice(string method, string? path)
     {
         await using var service = await TestService.StartAsync();
-        var granted = await service.Http.PostAsync("/v1/locks/a", new { ttl = "20s" });
+        var acquired = await service.Http.PostAsync("/v1/locks/a", new { ttl = "20s" });
         using var empty = new StringContent("{}");
 
-        granted.Headers.Keys.ShouldNotContain(Header);
-        (await service.Http.PutAsync(granted.Lease, empty)).Headers.Keys.ShouldNotContain(Header);
-        (await service.Http.SendAsync(new HttpMethod(method), path ?? granted.Lease, new { ttl = "10m" })).Headers[Header].ShouldContain("reads no body");
+        acquired.Headers.Keys.ShouldNotContain(Header);
+        (await service.Http.PutAsync(acquired.Lease, empty)).Headers.Keys.ShouldNotContain(Header);
+        (await service.Http.SendAsync(new HttpMethod(method), path ?? acquired.Lease, new { ttl = "10m" })).Headers[Header].ShouldContain("reads no body");
     }
 
     [Theory]
@@ -60,16 +60,16 @@ public sealed class NoticeTests
     [InlineData("GET", "/v1/locks?%0D%0AX:1", "with an unusual name")]
     [InlineData("GET", "/v1/locks?prefix=a&SIZE=5", null)]
     [InlineData("GET", "/?a=b", null)]
-    public async Task A_query_parameter_without_an_effect_is_pointed_out(string method, string path, string? expected)
+    public async Task Unknown_query_parameter_produces_a_notice(string method, string path, string? expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.SendAsync(new HttpMethod(method), path);
+        var response = await service.Http.SendAsync(new HttpMethod(method), path);
 
-        ((int)answer.Status).ShouldBeInRange(200, 299);
+        ((int)response.Status).ShouldBeInRange(200, 299);
         if (expected is null)
-            answer.Headers.Keys.ShouldNotContain(Header);
+            response.Headers.Keys.ShouldNotContain(Header);
         else
-            answer.Headers[Header].ShouldContain($"The query parameter {expected} is unknown");
+            response.Headers[Header].ShouldContain($"The query parameter {expected} is unknown");
     }
 }

@@ -20,7 +20,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task A_wait_is_listed_with_its_locks_and_the_holder_until_it_ends(string store)
+    public async Task Active_wait_is_listed_with_its_locks_and_their_holder(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PostAsync("/v1/locks/order:42", new { owner = "job-7", ttl = "5m" });
@@ -43,7 +43,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_key_with_prefixes_sees_no_other_name()
+    public async Task Wait_list_hides_names_outside_the_prefix_of_the_key()
     {
         await using var service = await TestService.StartAsync("Production", Keys);
         using var all = service.Http.With("all");
@@ -65,7 +65,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_list_needs_the_scope_read()
+    public async Task Wait_list_requires_the_read_scope()
     {
         await using var service = await TestService.StartAsync("Production", Keys);
         using var values = service.Http.With("values");
@@ -76,7 +76,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task An_outage_is_not_an_empty_list()
+    public async Task Wait_list_returns_503_during_an_outage()
     {
         await using var server = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(server, TestService.ShortDeadline);

@@ -13,7 +13,7 @@ public sealed class ProxyTests
     [Theory]
     [InlineData("http://locks.example/v1/locks/a%2Fb?x=1")]
     [InlineData("/V1/locks/a%2Fb")]
-    public async Task A_request_may_name_the_whole_address_and_any_letter_case(string target)
+    public async Task Request_target_can_be_an_absolute_URL_and_the_route_is_case_insensitive(string target)
     {
         await using var service = await TestService.StartAsync();
         using var connection = new TcpClient();
@@ -30,17 +30,17 @@ public sealed class ProxyTests
     }
 
     [Fact]
-    public async Task Below_a_path_the_location_of_a_lease_begins_with_it_and_both_addresses_work()
+    public async Task Lease_location_includes_PathBase_and_works_with_or_without_it()
     {
         await using var service = await TestService.StartAsync("Service:PathBase=/tools/locks/");
 
         foreach (var path in new[] { "/tools/locks/v1/locks/a%2Fb", "/v1/locks/tools" })
         {
-            var granted = await service.Http.PostAsync(path);
+            var acquired = await service.Http.PostAsync(path);
 
-            granted.Lease.ShouldStartWith("/tools/locks/v1/leases/");
-            (await service.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
-            (await service.Http.DeleteAsync(granted.Lease["/tools/locks".Length..])).Status.ShouldBe(HttpStatusCode.NoContent);
+            acquired.Lease.ShouldStartWith("/tools/locks/v1/leases/");
+            (await service.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+            (await service.Http.DeleteAsync(acquired.Lease["/tools/locks".Length..])).Status.ShouldBe(HttpStatusCode.NoContent);
         }
 
         (await service.Http.PostAsync("/tools/locks/v1/locks/a%2Fb"))["name"].ShouldBe("a/b");
@@ -51,7 +51,7 @@ public sealed class ProxyTests
     [InlineData("b", "a/../b")]
     [InlineData("a/b/", "/a/./b/.")]
     [InlineData("", "/")]
-    public async Task The_header_restores_a_name_whose_slashes_and_dots_a_proxy_has_changed(string path, string name)
+    public async Task Name_header_restores_slashes_and_dots_that_a_proxy_normalized(string path, string name)
     {
         await using var service = await TestService.StartAsync();
         var header = ("RedisLocking-Name", Uri.EscapeDataString(name));
@@ -68,21 +68,21 @@ public sealed class ProxyTests
     [InlineData("a", "a%3Fb")]
     [InlineData("a", "..%2Flocks%2Fa")]
     [InlineData("a", "%zz")]
-    public async Task A_header_with_another_name_than_the_path_takes_no_lock(string path, string header)
+    public async Task Name_header_that_does_not_match_the_path_returns_400(string path, string header)
     {
         await using var service = await TestService.StartAsync();
 
-        var refused = await service.Http.PostAsync($"/v1/locks/{path}", body: null, ("RedisLocking-Name", header));
+        var rejected = await service.Http.PostAsync($"/v1/locks/{path}", body: null, ("RedisLocking-Name", header));
 
-        refused.Status.ShouldBe(HttpStatusCode.BadRequest);
-        refused["detail"].ShouldContain("RedisLocking-Name");
+        rejected.Status.ShouldBe(HttpStatusCode.BadRequest);
+        rejected["detail"].ShouldContain("RedisLocking-Name");
         (await service.Http.GetAsync("/v1/locks")).Json.GetProperty("locks").GetArrayLength().ShouldBe(0);
     }
 
     [Theory]
     [InlineData("/tools/locks", "/tools/locks/v1/leases/")]
     [InlineData("https://elsewhere.example", "/v1/leases/")]
-    public async Task A_proxy_says_which_path_it_has_taken_off(string prefix, string expected)
+    public async Task Lease_location_includes_a_valid_X_Forwarded_Prefix(string prefix, string expected)
     {
         await using var service = await TestService.StartAsync();
 

@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Tests.Overview;
 public sealed class NameOrderTests
 {
     [Fact]
-    public void Names_are_sorted_by_the_numbers_in_them_and_letter_case_decides_last()
+    public void Names_are_sorted_numerically_with_case_as_the_tiebreaker()
     {
         string[] sorted =
         [

@@ -13,7 +13,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
     [Theory]
     [InlineData("memory")]
     [InlineData("redis")]
-    public async Task Locks_are_found_by_name_holder_and_prefix_and_counted(string store)
+    public async Task Overview_filters_sorts_and_counts_locks(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         foreach (var (name, owner) in new[] { ("order:1", "Ann"), ("order:2", "bob"), ("user:1", "ann") })
@@ -33,7 +33,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_lock_is_there_as_soon_as_it_is_taken_and_gone_as_soon_as_it_is_released()
+    public async Task Overview_reflects_acquisitions_and_releases_immediately()
     {
         await using var service = await TestService.StartAsync(redis.Server);
         await UntilReadAsync(service.Http);
@@ -47,7 +47,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Requests_that_wait_for_a_mutex_are_counted_one_by_one()
+    public async Task Overview_counts_each_request_that_waits_for_a_mutex()
     {
         await using var service = await TestService.StartAsync(redis.Server);
         await service.Http.PostAsync("/v1/locks/order:1");
@@ -60,7 +60,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
             async () => (await service.Http.GetAsync("/v1/contention")).Json
                 .GetProperty("locks")
                 .EnumerateArray()
-                .Any(one => one.GetProperty("waiters").GetInt32() == 3),
+                .Any(info => info.GetProperty("waiters").GetInt32() == 3),
             "the lock is listed as contended before any wait completes");
 
         await service.Http.DeleteAsync("/v1/locks/order:1");
@@ -68,7 +68,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_key_with_prefixes_sees_and_counts_only_its_own_locks()
+    public async Task Overview_includes_only_the_locks_in_the_prefix_of_the_key()
     {
         const string key = "a-key-with-a-prefix";
         await using var service = await TestService.StartAsync("Production",
@@ -96,13 +96,13 @@ public sealed class OverviewTests(RedisServerFixture redis)
     [Theory]
     [InlineData("?sort=color", "sort must be \"waiters\", \"name\", \"holder\" or \"age\", optionally with a leading minus sign.")]
     [InlineData("?size=0", "size must be from 1 to 1000; it is 0.")]
-    public async Task A_wrong_query_is_told_what_is_allowed(string query, string detail)
+    public async Task Invalid_overview_query_returns_400_with_the_allowed_values(string query, string detail)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.GetAsync($"/v1/overview{query}");
+        var response = await service.Http.GetAsync($"/v1/overview{query}");
 
-        (answer.Status, answer["detail"]).ShouldBe((HttpStatusCode.BadRequest, detail));
+        (response.Status, response["detail"]).ShouldBe((HttpStatusCode.BadRequest, detail));
     }
 
     // The service waits only briefly for its first scan of the locks, and then returns a partial result.
@@ -110,5 +110,5 @@ public sealed class OverviewTests(RedisServerFixture redis)
         Eventually.BecomesTrueAsync(async () => (await http.GetAsync("/v1/overview")).Json.GetProperty("isComplete").GetBoolean(), "all locks were read");
 
     private static async Task<string[]> NamesAsync(TestService service, string query) =>
-        [.. (await service.Http.GetAsync($"/v1/overview{query}")).Json.GetProperty("locks").EnumerateArray().Select(one => one.GetProperty("name").GetString()!)];
+        [.. (await service.Http.GetAsync($"/v1/overview{query}")).Json.GetProperty("locks").EnumerateArray().Select(info => info.GetProperty("name").GetString()!)];
 }

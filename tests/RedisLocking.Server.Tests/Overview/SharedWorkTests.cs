@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Tests.Overview;
 [Tier.Unit]
 public sealed class SharedWorkTests
 {
-    private static readonly TimeSpan LeastRest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
 
     private readonly FakeTimeProvider _time = new();
     private readonly ConcurrentQueue<TaskCompletionSource> _runs = [];
@@ -22,55 +22,55 @@ public sealed class SharedWorkTests
             _runs.Enqueue(run);
             return run.Task;
         },
-        LeastRest,
+        MinInterval,
         _time);
 
     [Fact]
-    public async Task Everybody_who_asks_at_the_same_time_gets_the_same_work()
+    public async Task Concurrent_callers_share_one_run()
     {
-        var one = _work.DoneAsync();
-        var other = _work.DoneAsync(isUrgent: true);
-        await EndRunAsync(1);
+        var one = _work.EnsureFreshAsync();
+        var other = _work.EnsureFreshAsync(isUrgent: true);
+        await CompleteRunAsync(1);
         await Task.WhenAll(one, other).WithPatience();
         _runs.Count.ShouldBe(1);
     }
 
     [Fact]
-    public async Task It_rests_for_ten_times_as_long_as_it_took_unless_it_is_urgent()
+    public async Task Next_run_is_delayed_by_ten_times_the_last_duration_unless_urgent()
     {
-        var first = _work.DoneAsync();
+        var first = _work.EnsureFreshAsync();
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
         _time.Advance(TimeSpan.FromSeconds(3));
-        await EndRunAsync(1);
+        await CompleteRunAsync(1);
         await first.WithPatience();
 
         _time.Advance(TimeSpan.FromSeconds(29));
-        await _work.DoneAsync().WithPatience();
+        await _work.EnsureFreshAsync().WithPatience();
         _runs.Count.ShouldBe(1);
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        var second = _work.DoneAsync();
-        await EndRunAsync(2);
+        var second = _work.EnsureFreshAsync();
+        await CompleteRunAsync(2);
         await second.WithPatience();
-        var urgent = _work.DoneAsync(isUrgent: true);
-        await EndRunAsync(3);
+        var urgent = _work.EnsureFreshAsync(isUrgent: true);
+        await CompleteRunAsync(3);
         await urgent.WithPatience();
     }
 
     [Fact]
-    public async Task After_a_failure_the_next_request_begins_it_again()
+    public async Task Next_call_starts_a_new_run_after_a_failure()
     {
-        var first = _work.DoneAsync();
+        var first = _work.EnsureFreshAsync();
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
         _runs.Last().SetException(new InvalidOperationException("no answer"));
         await Should.ThrowAsync<InvalidOperationException>(() => first.WithPatience());
 
-        var second = _work.DoneAsync();
-        await EndRunAsync(2);
+        var second = _work.EnsureFreshAsync();
+        await CompleteRunAsync(2);
         await second.WithPatience();
     }
 
-    private async Task EndRunAsync(int number)
+    private async Task CompleteRunAsync(int number)
     {
         await Eventually.BecomesTrueAsync(() => _runs.Count == number, $"run {number} has started");
         _runs.Last().SetResult();

@@ -20,7 +20,7 @@ public sealed class WaiterCountTests(RedisServerFixture redis)
         for (var index = 0; index < holders; index++)
             (await PostAsync($"{holderJson}, \"ttl\": \"10m\"")).Status.ShouldBe(HttpStatusCode.Created);
 
-        var waiting = new List<Task<Answer>>();
+        var waiting = new List<Task<ServiceResponse>>();
         while (waiting.Count < waiters)
         {
             waiting.Add(PostAsync($"{waiterJson}, \"wait\": \"10m\""));
@@ -30,7 +30,7 @@ public sealed class WaiterCountTests(RedisServerFixture redis)
         await service.StopAsync();
         await Task.WhenAll(waiting);
 
-        Task<Answer> PostAsync(string json) => service.Http.PostAsync($"/v1/{route}/a", new StringContent($"{{{json}}}", Encoding.UTF8, "application/json"));
+        Task<ServiceResponse> PostAsync(string json) => service.Http.PostAsync($"/v1/{route}/a", new StringContent($"{{{json}}}", Encoding.UTF8, "application/json"));
 
         async Task<int> GetWaitersAsync() => (await service.Http.GetAsync("/v1/locks/a")).Json.GetProperty("waiters").GetInt32();
     }

@@ -1,7 +1,7 @@
 using System.Net;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
-using static RedisLocking.Server.Tests.Reserve.Filling;
+using static RedisLocking.Server.Tests.Reserve.RedisMemoryHelpers;
 
 namespace RedisLocking.Server.Tests.Reserve;
 
@@ -12,7 +12,7 @@ public sealed class FullRedisTests
     private static readonly object Occurrence = new { occurrence = "2024-01-01T03:00:00Z" };
 
     [Fact]
-    public async Task A_Redis_at_its_maxmemory_says_so_and_holders_go_on()
+    public async Task Redis_at_maxmemory_returns_store_full_and_existing_leases_keep_working()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis);
@@ -21,15 +21,15 @@ public sealed class FullRedisTests
 
         await redis.LimitAsync(1);
 
-        await ShouldRefuseWritesAsync(service, "maxmemory");
-        foreach (var refused in await Task.WhenAll(
+        await ShouldRejectWritesAsync(service, "maxmemory");
+        foreach (var rejected in await Task.WhenAll(
                      service.Http.PostAsync("/v1/locks/a"),
                      service.Http.PostAsync("/v1/locks/b", new { permits = 2, wait = "30s" }),
                      service.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")),
                      service.Http.PostAsync("/v1/elections/d", new { value = "" })))
         {
-            (refused.Status, refused.Problem, refused.Headers["Retry-After"]).ShouldBe((HttpStatusCode.ServiceUnavailable, "store-full", "1"));
-            refused["detail"].ShouldContain("maxmemory");
+            (rejected.Status, rejected.Problem, rejected.Headers["Retry-After"]).ShouldBe((HttpStatusCode.ServiceUnavailable, "store-full", "1"));
+            rejected["detail"].ShouldContain("maxmemory");
         }
 
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
@@ -39,7 +39,7 @@ public sealed class FullRedisTests
     }
 
     [Fact]
-    public async Task At_the_limit_nothing_is_added_but_locks_jobs_reads_and_deletes_go_on()
+    public async Task Memory_limit_rejects_new_data_but_allows_locks_reads_and_deletes()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, "Store:MemoryLimit=50%");
@@ -51,10 +51,10 @@ public sealed class FullRedisTests
 
         await redis.LimitAsync(await redis.UsedAsync() * 3 / 2);
 
-        await UntilRefusedAsync(service);
-        await ShouldRefuseWritesAsync(service, "Store:MemoryLimit");
-        var granted = await service.Http.PostAsync("/v1/locks/new", body: null, ("Idempotency-Key", "new"));
-        (await service.Http.PostAsync($"{granted.Lease}/job/begin", Occurrence)).Status.ShouldBe(HttpStatusCode.InsufficientStorage);
+        await WaitUntilRejectedAsync(service);
+        await ShouldRejectWritesAsync(service, "Store:MemoryLimit");
+        var acquired = await service.Http.PostAsync("/v1/locks/new", body: null, ("Idempotency-Key", "new"));
+        (await service.Http.PostAsync($"{acquired.Lease}/job/begin", Occurrence)).Status.ShouldBe(HttpStatusCode.InsufficientStorage);
         (await service.Http.PostAsync($"{job.Lease}/job/complete", Occurrence)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.PostAsync("/v1/elections/billing", new { value = "a" })).Status.ShouldBe(HttpStatusCode.Created);
         (await service.Http.DeleteAsync("/v1/locks/new")).Status.ShouldBe(HttpStatusCode.OK);
@@ -68,25 +68,25 @@ public sealed class FullRedisTests
     }
 
     [Fact]
-    public async Task A_burst_of_large_values_on_several_replicas_leaves_room_for_locks()
+    public async Task Burst_of_large_values_on_multiple_instances_leaves_memory_for_locks()
     {
         const int maxMemory = 40 * Megabyte;
         await using var redis = await RedisServer.StartAsync();
         await redis.LimitAsync(maxMemory);
-        await using var one = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
-        await using var other = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
+        await using var firstInstance = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
+        await using var secondInstance = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? one : other).CreateAsync($"v{number}", Megabyte)));
+        var responses = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? firstInstance : secondInstance).CreateAsync($"v{number}", Megabyte)));
 
-        answers.Select(answer => answer.Status).Distinct().ShouldBe([HttpStatusCode.Created, HttpStatusCode.InsufficientStorage], ignoreOrder: true);
-        answers.Where(answer => answer.Status != HttpStatusCode.Created).ShouldAllBe(answer => answer["detail"].Contains("Store:MemoryLimit"));
+        responses.Select(response => response.Status).Distinct().ShouldBe([HttpStatusCode.Created, HttpStatusCode.InsufficientStorage], ignoreOrder: true);
+        responses.Where(response => response.Status != HttpStatusCode.Created).ShouldAllBe(response => response["detail"].Contains("Store:MemoryLimit"));
         (await redis.UsedAsync()).ShouldBeInRange(maxMemory / 2, maxMemory * 9 / 10);
-        (await one.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
+        (await firstInstance.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
     }
 
     [Fact]
     [Tier.System]
-    public async Task In_a_Cluster_one_full_primary_is_enough()
+    public async Task Writes_are_rejected_when_one_cluster_primary_reaches_the_limit()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromSeconds(30));
         await using var service = await TestService.StartAsync(
@@ -95,12 +95,12 @@ public sealed class FullRedisTests
 
         await (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
 
-        await UntilRefusedAsync(service);
+        await WaitUntilRejectedAsync(service);
         (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
     }
 
     [Fact]
-    public async Task A_size_works_on_a_rented_Redis_without_maxmemory_and_also_stops_a_new_index()
+    public async Task Absolute_limit_works_without_maxmemory_and_prevents_a_new_index()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud);
         await using var service = await TestService.StartAsync(
@@ -109,14 +109,14 @@ public sealed class FullRedisTests
 
         await redis.Primaries[0].CliAsync("SETRANGE", "large", "12000000", "x");
 
-        await UntilRefusedAsync(service);
+        await WaitUntilRejectedAsync(service);
         (await service.Http.GetAsync("/v1/kv")).Problem.ShouldBe("store-full");
     }
 
     [Theory]
     [InlineData("+info", "75%", "reports no maxmemory")]
     [InlineData("-info", "1mb", "Allow its user +info")]
-    public async Task A_limit_without_effect_is_reported_and_refuses_nothing(string permission, string limit, string expected)
+    public async Task Ineffective_memory_limit_is_reported_and_rejects_nothing(string permission, string limit, string expected)
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", permission]);
@@ -138,7 +138,7 @@ public sealed class FullRedisTests
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, $"Store:MemoryLimit={limit}");
         await service.CreateAsync("large", Megabyte);
-        Task<Answer> ReadAndDeleteAsync(int reads, string key) =>
+        Task<ServiceResponse> ReadAndDeleteAsync(int reads, string key) =>
             service.Http.PostAsync("/v1/kv", new { then = Enumerable.Repeat(new { op = "get", key = "large" }, reads).Append(new { op = "delete", key }) });
 
         (await ReadAndDeleteAsync(8, "missing")).Status.ShouldBe(HttpStatusCode.OK);
@@ -148,13 +148,13 @@ public sealed class FullRedisTests
     }
 
     // The service can cache the memory usage for one second.
-    private static Task UntilRefusedAsync(TestService service) =>
+    private static Task WaitUntilRejectedAsync(TestService service) =>
         Eventually.BecomesTrueAsync(
             async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are rejected");
 
-    private static async Task ShouldRefuseWritesAsync(TestService service, string cause)
+    private static async Task ShouldRejectWritesAsync(TestService service, string cause)
     {
-        foreach (var refused in await Task.WhenAll(
+        foreach (var rejected in await Task.WhenAll(
                      service.CreateAsync("new"),
                      service.Http.PostAsync(
                          "/v1/kv",
@@ -164,9 +164,9 @@ public sealed class FullRedisTests
                      service.Http.PutAsync("/v1/sequences/invoice", new { next = 7 }),
                      service.Http.PatchAsync("/v1/sequences/invoice", new { add = 7 })))
         {
-            (refused.Status, refused.Problem).ShouldBe((HttpStatusCode.InsufficientStorage, "store-full"), refused.Text);
-            refused["detail"].ShouldContain(cause);
-            refused["detail"].ShouldContain("Delete values");
+            (rejected.Status, rejected.Problem).ShouldBe((HttpStatusCode.InsufficientStorage, "store-full"), rejected.Text);
+            rejected["detail"].ShouldContain(cause);
+            rejected["detail"].ShouldContain("Delete values");
         }
 
         (await service.Http.GetAsync("/v1/kv/new")).Status.ShouldBe(HttpStatusCode.NotFound);

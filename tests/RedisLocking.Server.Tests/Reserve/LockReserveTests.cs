@@ -13,21 +13,21 @@ public sealed class LockReserveTests : IDisposable
 {
     private const long Limit = 16_000_000;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(6);
 
     private readonly FakeTimeProvider _time = new();
     private readonly LockReserve _reserve;
     private long? _used = 0;
     private int _readings;
-    private Task _answer = Task.CompletedTask;
-    private TimeSpan _readingTakes;
+    private Task _reply = Task.CompletedTask;
+    private TimeSpan _readDuration;
 
-    public LockReserveTests() => _reserve = new LockReserve(MemoryLimit.Parse("16m")!, ReadAsync, LongestWait, _time);
+    public LockReserveTests() => _reserve = new LockReserve(MemoryLimit.Parse("16m")!, ReadAsync, MaxWait, _time);
 
     public void Dispose() => _reserve.Dispose();
 
     [Fact]
-    public async Task A_reading_admits_a_sixteenth_of_the_room_whatever_other_replicas_have_written_since()
+    public async Task One_measurement_admits_a_sixteenth_of_the_free_memory()
     {
         await WriteAsync(Limit / 32);
         _used = Limit;
@@ -35,56 +35,56 @@ public sealed class LockReserveTests : IDisposable
         await WriteAsync(Limit / 32);
 
         _readings.ShouldBe(1);
-        await ShouldBeRefusedAsync(WriteAsync(1), 507);
-        _reserve.Refused.ShouldBe(1);
+        await ShouldBeRejectedAsync(WriteAsync(1), 507);
+        _reserve.Rejected.ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_reading_is_used_for_a_second()
+    public async Task Memory_measurement_expires_after_one_second()
     {
         await WriteAsync(1);
         _used = Limit;
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        await ShouldBeRefusedAsync(WriteAsync(1), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1), 507);
     }
 
     [Fact]
-    public async Task Writes_that_wait_share_a_slow_reading()
+    public async Task Waiting_writes_share_a_slow_measurement()
     {
-        var answer = new TaskCompletionSource();
-        _answer = answer.Task;
-        _readingTakes = TimeSpan.FromSeconds(2);
+        var reply = new TaskCompletionSource();
+        _reply = reply.Task;
+        _readDuration = TimeSpan.FromSeconds(2);
         var writes = Enumerable.Range(0, 20).Select(_ => WriteAsync(1)).ToList();
 
-        answer.SetResult();
+        reply.SetResult();
 
         await Task.WhenAll(writes);
         _readings.ShouldBe(2);
     }
 
     [Fact]
-    public async Task A_write_without_an_answer_counts_although_no_reading_shows_it()
+    public async Task Pending_write_counts_toward_the_limit_before_it_is_measured()
     {
-        var unanswered = await _reserve.AdmitAsync(new Growth(Limit), CancellationToken.None);
+        var pending = await _reserve.AdmitAsync(new Growth(Limit), CancellationToken.None);
 
         var next = WriteAsync(1);
-        _time.Advance(LongestWait);
-        await ShouldBeRefusedAsync(next, 503);
+        _time.Advance(MaxWait);
+        await ShouldBeRejectedAsync(next, 503);
 
         next = WriteAsync(1);
         _used = Limit;
-        unanswered!.Dispose();
+        pending!.Dispose();
         _time.Advance(TimeSpan.FromSeconds(1));
-        await ShouldBeRefusedAsync(next, 507);
+        await ShouldBeRejectedAsync(next, 507);
     }
 
     [Fact]
-    public async Task Room_that_was_made_is_found_by_the_next_write()
+    public async Task Next_write_detects_freed_memory()
     {
         _used = Limit;
-        await ShouldBeRefusedAsync(WriteAsync(1), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1), 507);
 
         _used = Limit - 1;
 
@@ -98,21 +98,21 @@ public sealed class LockReserveTests : IDisposable
 
         await WriteAsync(Limit / 8, isIndex: true);
 
-        await ShouldBeRefusedAsync(WriteAsync(1 + (Limit / 8), isIndex: true), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1 + (Limit / 8), isIndex: true), 507);
     }
 
     [Fact]
-    public async Task Without_a_reading_nothing_is_admitted()
+    public async Task Writes_get_503_when_memory_cannot_be_measured()
     {
         _used = null;
-        await ShouldBeRefusedAsync(WriteAsync(1), 503);
+        await ShouldBeRejectedAsync(WriteAsync(1), 503);
 
         _used = 0;
 
         await WriteAsync(1);
     }
 
-    private static async Task ShouldBeRefusedAsync(Task writing, int status) => (await Should.ThrowAsync<ProblemException>(writing)).Status.ShouldBe(status);
+    private static async Task ShouldBeRejectedAsync(Task writing, int status) => (await Should.ThrowAsync<ProblemException>(writing)).Status.ShouldBe(status);
 
     private async Task WriteAsync(long bytes, bool isIndex = false) =>
         (await _reserve.AdmitAsync(new Growth(bytes, isIndex), CancellationToken.None).WithPatience()).ShouldNotBeNull().Dispose();
@@ -120,9 +120,9 @@ public sealed class LockReserveTests : IDisposable
     private async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
         _readings++;
-        await _answer.WaitAsync(cancellationToken);
-        if (_readingTakes > TimeSpan.Zero)
-            _time.Advance(_readingTakes);
+        await _reply.WaitAsync(cancellationToken);
+        if (_readDuration > TimeSpan.Zero)
+            _time.Advance(_readDuration);
         return _used is null ? [] : [new("empty", Used: 0, Max: null), new("fullest", _used, Max: null)];
     }
 }

@@ -20,7 +20,7 @@ public sealed class MemoryLimitTests
     [InlineData("150Mi", 157_286_400)]
     [InlineData("1,5 GiB", 1_610_612_736)]
     [InlineData("2048kb", 2_097_152)]
-    public void Parse_AShareOrASize_GivesItsBytes(string text, long bytes) => MemoryLimit.Parse(text).ShouldNotBeNull().On(Server).ShouldBe(bytes);
+    public void Parse_PercentageOrSize_ReturnsTheLimitInBytes(string text, long bytes) => MemoryLimit.Parse(text).ShouldNotBeNull().GetBytes(Server).ShouldBe(bytes);
 
     [Theory]
     [InlineData("75")]
@@ -31,23 +31,23 @@ public sealed class MemoryLimitTests
     [InlineData("0mb")]
     [InlineData("1,500mb")]
     [InlineData("99999999999999999999gb")]
-    public void Parse_AnythingElse_IsRefused(string text) => MemoryLimit.Parse(text).ShouldBeNull();
+    public void Parse_InvalidLimit_ReturnsNull(string text) => MemoryLimit.Parse(text).ShouldBeNull();
 
     [Fact]
-    public void A_size_must_be_below_maxmemory()
+    public void Memory_limit_is_effective_only_below_maxmemory()
     {
-        MemoryLimit.Parse("199m")!.WhyIneffective(Server).ShouldBeNull();
-        MemoryLimit.Parse("200m")!.WhyIneffective(Server).ShouldNotBeNull().ShouldContain("not below the maxmemory");
+        MemoryLimit.Parse("199m")!.FindWarning(Server).ShouldBeNull();
+        MemoryLimit.Parse("200m")!.FindWarning(Server).ShouldNotBeNull().ShouldContain("not below the maxmemory");
     }
 
     [Theory]
     [InlineData("127.0.0.1:1", "75", "such as 75%, or a size such as 150mb or 2gb; it is '75'.")]
     [InlineData("", "75%", "Store:MemoryLimit is set, but Redis:ConnectionString is not.")]
-    public async Task A_limit_that_cannot_work_stops_the_start(string connectionString, string limit, string expected)
+    public async Task Startup_fails_with_an_invalid_memory_limit(string connectionString, string limit, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(
+        var exception = await Should.ThrowAsync<OptionsValidationException>(
             () => TestService.StartAsync($"Redis:ConnectionString={connectionString}", $"Store:MemoryLimit={limit}"));
 
-        refused.Message.ShouldContain(expected);
+        exception.Message.ShouldContain(expected);
     }
 }

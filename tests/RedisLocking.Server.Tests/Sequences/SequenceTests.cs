@@ -13,7 +13,7 @@ public sealed class SequenceTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Numbers_are_taken_set_returned_and_looked_at(string store)
+    public async Task Sequence_can_be_read_advanced_adjusted_and_set(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
@@ -28,7 +28,7 @@ public sealed class SequenceTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_range_ends_or_comes_round_as_the_query_says(string store)
+    public async Task Sequence_is_exhausted_or_cycles_as_the_query_specifies(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
@@ -37,15 +37,15 @@ public sealed class SequenceTests(RedisServerFixture redis)
         (await http.PostAsync(seats, new { count = 3 }))["last"].ShouldBe("12");
         var exhausted = await http.PostAsync(seats, new { count = 3 });
         (exhausted.Status, exhausted.Problem, exhausted["left"]).ShouldBe((HttpStatusCode.Conflict, "exhausted", "2"));
-        foreach (var answer in new[]
+        foreach (var response in new[]
         {
             await http.PatchAsync(seats, new { add = -4 }),
             await http.PatchAsync(seats, new { add = 3 }),
             await http.PatchAsync(seats, new { add = long.MinValue }),
         })
         {
-            (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.Conflict, "out-of-range"));
-            answer["detail"].ShouldContain("The next number of the sequence 'seat' is 13");
+            (response.Status, response.Problem).ShouldBe((HttpStatusCode.Conflict, "out-of-range"));
+            response["detail"].ShouldContain("The next number of the sequence 'seat' is 13");
         }
 
         (await http.PostAsync(seats, new { count = 2 }))["last"].ShouldBe("14");
@@ -57,7 +57,7 @@ public sealed class SequenceTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_stored_range_applies_to_every_request_and_unused_numbers_come_back(string store)
+    public async Task Stored_range_applies_to_every_request_and_unused_numbers_can_be_returned(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
@@ -80,14 +80,14 @@ public sealed class SequenceTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Many_that_take_numbers_at_once_get_each_once(string store)
+    public async Task Concurrent_requests_receive_unique_consecutive_numbers(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
-        var taken = await Task.WhenAll(Enumerable.Range(0, 200).Select(one => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (one % 3) })))
+        var taken = await Task.WhenAll(Enumerable.Range(0, 200).Select(index => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (index % 3) })))
             .WithPatience();
 
-        var numbers = taken.SelectMany(answer => Enumerable.Range(answer.Json.GetProperty("first").GetInt32(), answer.Json.GetProperty("count").GetInt32()))
+        var numbers = taken.SelectMany(response => Enumerable.Range(response.Json.GetProperty("first").GetInt32(), response.Json.GetProperty("count").GetInt32()))
             .Order()
             .ToList();
         numbers.ShouldBe(Enumerable.Range(1, numbers.Count));
@@ -114,20 +114,20 @@ public sealed class SequenceTests(RedisServerFixture redis)
     [InlineData("PATCH", "", """{"return":{"first":1,"count":0}}""", "return.count must be 1 or more")]
     [InlineData("PATCH", "", """{"return":{"first":-3,"count":4}}""", "return.first must be 0 or more")]
     [InlineData("PATCH", "", "null", "The body must be a JSON object with add")]
-    public async Task What_cannot_be_done_is_told_what_is_allowed(string method, string query, string? body, string expected)
+    public async Task Invalid_sequence_request_returns_400_with_the_allowed_values(string method, string query, string? body, string expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.SendAsync(
+        var response = await service.Http.SendAsync(
             new HttpMethod(method), $"/v1/sequences/a{query}", body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"));
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer["detail"].ShouldContain(expected);
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response["detail"].ShouldContain(expected);
         (await service.Http.GetAsync("/v1/sequences/a"))["next"].ShouldBe("1");
     }
 
     [Fact]
-    public async Task A_name_that_is_none_is_a_bad_request()
+    public async Task Invalid_sequence_name_is_rejected()
     {
         await using var service = await TestService.StartAsync();
 

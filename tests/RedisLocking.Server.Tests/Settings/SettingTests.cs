@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Tests.Settings;
 public sealed class SettingTests
 {
     [Fact]
-    public async Task The_service_makes_no_keys_for_data_protection()
+    public async Task Service_does_not_register_data_protection()
     {
         await using var service = await TestService.StartAsync();
 
@@ -37,19 +37,19 @@ public sealed class SettingTests
     [InlineData("Store:Partitions=a", "Do you mean Partition?")]
     [InlineData("Metrics:Port=abc", "Metrics:Port must be an integer")]
     [InlineData("Metrics:Port=70000", "Metrics:Port must be from 1 to 65535")]
-    public async Task A_mistake_is_told_with_the_name_of_the_setting_and_the_allowed_form(string setting, string expected)
+    public async Task Invalid_setting_is_reported_with_its_name_and_allowed_format(string setting, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Redis:ConnectionString=127.0.0.1:1", setting));
+        var exception = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Redis:ConnectionString=127.0.0.1:1", setting));
 
-        refused.Failures.ShouldHaveSingleItem().ShouldContain(expected);
+        exception.Failures.ShouldHaveSingleItem().ShouldContain(expected);
     }
 
     [Fact]
-    public async Task All_mistakes_are_told_at_once()
+    public async Task All_invalid_settings_are_reported_together()
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Service:MaxWait=30", "Redis:Ttl=30", "Service:AllowAnonymous=yes"));
+        var exception = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Service:MaxWait=30", "Redis:Ttl=30", "Service:AllowAnonymous=yes"));
 
-        refused.Failures.Count().ShouldBe(3);
+        exception.Failures.Count().ShouldBe(3);
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class SettingTests
     [InlineData("00:00:45", 45)]
     [InlineData("0", 0)]
     [InlineData("", 60)]
-    public async Task A_duration_is_read_in_the_form_of_requests_and_in_that_of_the_framework(string text, int seconds)
+    public async Task Duration_setting_accepts_the_request_format_and_the_TimeSpan_format(string text, int seconds)
     {
         await using var service = await TestService.StartAsync($"Service:MaxWait={text}");
 
@@ -73,7 +73,7 @@ public sealed class SettingTests
     [InlineData("Store:Url=https://shop.example")]
     [InlineData("Redis=cache.example:6379")]
     [InlineData("Services:MaxWiat=1")]
-    public async Task Settings_of_other_programs_do_not_matter(string setting)
+    public async Task Settings_of_other_programs_are_ignored(string setting)
     {
         await using var service = await TestService.StartAsync(setting);
 
@@ -83,7 +83,7 @@ public sealed class SettingTests
     [Theory]
     [InlineData("\"127.0.0.1:1\"")]
     [InlineData("'127.0.0.1:1'\r")]
-    public async Task Quotes_around_the_connection_string_are_those_of_a_file_of_variables(string connection)
+    public async Task Quotes_around_the_connection_string_are_removed(string connection)
     {
         await using var service = await TestService.StartAsync($"Redis:ConnectionString={connection}", "Redis:KeyPrefix=shop\r");
 

@@ -126,7 +126,7 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
             {
                 await store.GetAsync<string>("key");
                 await using var lease = await service.Services.GetRequiredService<ILockProvider>().Mutex(Guid.NewGuid().ToString()).AcquireAsync(TimeSpan.Zero);
-                await service.Services.GetRequiredService<StoreConnection>().AskAsync(client => client.GetDatabase().PingAsync(), default);
+                await service.Services.GetRequiredService<StoreConnection>().ExecuteAsync(client => client.GetDatabase().PingAsync(), default);
                 return true;
             }
             catch (Exception error) when (error is LockException or StoreUnavailableException || StoreConnection.IsUnavailable(error))

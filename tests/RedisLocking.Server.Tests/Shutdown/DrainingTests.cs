@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Tests.Shutdown;
 public sealed class DrainingTests(RedisServerFixture redis)
 {
     [Fact]
-    public async Task It_says_that_it_is_not_ready_and_serves_on_until_the_delay_is_over()
+    public async Task Draining_service_reports_not_ready_and_keeps_serving_requests()
     {
         await using var service = await TestService.StartAsync("Service:DrainDelay=00:00:03");
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
@@ -26,7 +26,7 @@ public sealed class DrainingTests(RedisServerFixture redis)
     [Theory]
     [InlineData("Http1")]
     [InlineData("Http2")]
-    public async Task Its_clients_are_asked_for_a_new_connection_while_it_still_serves(string protocol)
+    public async Task Draining_service_makes_clients_open_a_new_connection(string protocol)
     {
         var time = new ManualTime();
         await using var service = await TestService.StartAsync(
@@ -48,11 +48,11 @@ public sealed class DrainingTests(RedisServerFixture redis)
 
         await Eventually.BecomesTrueAsync(async () => await http.GetStringAsync("/healthz") is not null && network.Accepted > 1, "the client has moved");
         stopping.IsCompleted.ShouldBeFalse();
-        await Eventually.BecomesTrueAsync(() => Passes(time, stopping), "the delay is over");
+        await Eventually.BecomesTrueAsync(() => AdvanceAndCheck(time, stopping), "the delay is over");
     }
 
     [Fact]
-    public async Task A_stream_leaves_no_connection_that_its_client_could_use_again()
+    public async Task Event_stream_response_closes_its_connection()
     {
         await using var service = await TestService.StartAsync();
         using var http = new HttpClient { BaseAddress = service.Address };
@@ -63,43 +63,43 @@ public sealed class DrainingTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Who_waits_is_sent_to_another_replica_and_takes_nothing_along()
+    public async Task Waiting_request_gets_503_on_shutdown_and_leaves_the_queue()
     {
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
-        await using var one = await TestService.StartAsync(redis.Server, prefix);
-        await using var other = await TestService.StartAsync(redis.Server, prefix);
-        var held = await other.Http.PostAsync("/v1/locks/a");
-        var waiting = one.Http.PostAsync("/v1/locks/a", new { wait = "55s" });
-        await Eventually.BecomesTrueAsync(async () => (await other.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
+        await using var firstInstance = await TestService.StartAsync(redis.Server, prefix);
+        await using var secondInstance = await TestService.StartAsync(redis.Server, prefix);
+        var held = await secondInstance.Http.PostAsync("/v1/locks/a");
+        var waiting = firstInstance.Http.PostAsync("/v1/locks/a", new { wait = "55s" });
+        await Eventually.BecomesTrueAsync(async () => (await secondInstance.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
 
-        await one.StopAsync().WithPatience();
+        await firstInstance.StopAsync().WithPatience();
 
         (await waiting).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await waiting).Headers["Retry-After"].ShouldBe("1");
 
         // The response doesn't wait for the call that leaves the queue. Without that call, the queue entry would remain for 30 seconds.
         await Eventually.BecomesTrueAsync(
-            async () => (await other.Http.GetAsync("/v1/locks/a"))["waiters"] == "0", "the request has left the queue", TimeSpan.FromSeconds(10));
-        (await other.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+            async () => (await secondInstance.Http.GetAsync("/v1/locks/a"))["waiters"] == "0", "the request has left the queue", TimeSpan.FromSeconds(10));
+        (await secondInstance.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
-    public async Task A_lease_of_a_replica_that_has_ended_is_renewed_and_released_on_another()
+    public async Task Lease_from_a_stopped_instance_can_be_renewed_and_released_on_another()
     {
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
-        await using var one = await TestService.StartAsync(redis.Server, prefix);
-        await using var other = await TestService.StartAsync(redis.Server, prefix);
-        var granted = await one.Http.PostAsync("/v1/locks/a");
+        await using var firstInstance = await TestService.StartAsync(redis.Server, prefix);
+        await using var secondInstance = await TestService.StartAsync(redis.Server, prefix);
+        var acquired = await firstInstance.Http.PostAsync("/v1/locks/a");
 
-        await one.StopAsync().WithPatience();
+        await firstInstance.StopAsync().WithPatience();
 
-        (await other.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Conflict);
-        (await other.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
-        (await other.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
-        (await other.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(granted.Token);
+        (await secondInstance.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Conflict);
+        (await secondInstance.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        (await secondInstance.Http.DeleteAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await secondInstance.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(acquired.Token);
     }
 
-    private static bool Passes(ManualTime time, Task stopping)
+    private static bool AdvanceAndCheck(ManualTime time, Task stopping)
     {
         time.Advance(TimeSpan.FromMinutes(5));
         return stopping.IsCompleted;

@@ -19,28 +19,28 @@ public sealed class HealthCommandTests
     [InlineData("https://localhost:443/healthz", "https_ports=443")]
     [InlineData("http://127.0.0.1:85/healthz", "urls=http://+:83", "Kestrel:Endpoints:Own:Url=http://127.0.0.1:85")]
     [InlineData("http://localhost:8080/healthz", "urls=http://unix:/run/locks.sock")]
-    public void HealthOf_EachWayToSayAnAddress_IsWhereTheServiceListens(string expected, params string[] settings) =>
-        HealthCommand.HealthOf(
+    public void Health_URL_is_derived_from_the_configured_listen_address(string expected, params string[] settings) =>
+        HealthCommand.GetHealthUri(
             new ConfigurationBuilder()
                 .AddInMemoryCollection(settings.Select(setting => KeyValuePair.Create(setting.Split('=')[0], (string?)setting.Split('=')[1])))
                 .Build())
             .ShouldBe(new Uri(expected));
 
     [Fact]
-    public async Task A_service_that_runs_is_alive_and_one_that_has_stopped_is_not()
+    public async Task Health_command_succeeds_only_while_the_service_runs()
     {
         Uri health;
         await using (var service = await TestService.StartAsync())
         {
             health = new Uri(service.Address, "healthz");
-            (await HealthCommand.AskAsync(health)).ShouldBe(0);
+            (await HealthCommand.CheckAsync(health)).ShouldBe(0);
         }
 
-        (await HealthCommand.AskAsync(health)).ShouldBe(1);
+        (await HealthCommand.CheckAsync(health)).ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_service_with_a_certificate_for_its_public_name_is_alive()
+    public async Task Health_command_accepts_a_certificate_for_another_host_name()
     {
         var file = Path.GetTempFileName();
         try
@@ -52,7 +52,7 @@ public sealed class HealthCommandTests
             var url = $"https://127.0.0.1:{LoopbackPort.Pick()}";
             await using var service = await TestService.StartAsync($"Kestrel:Endpoints:Own:Url={url}", $"Kestrel:Endpoints:Own:Certificate:Path={file}");
 
-            (await HealthCommand.AskAsync(new Uri($"{url}/healthz"))).ShouldBe(0);
+            (await HealthCommand.CheckAsync(new Uri($"{url}/healthz"))).ShouldBe(0);
         }
         finally
         {

@@ -11,7 +11,7 @@ public sealed class ReadinessTests
     [Theory]
     [InlineData("Redis:RestartHoldOff=10m")]
     [InlineData("Redis:ReplicaAcks=1")]
-    public async Task It_is_ready_while_Redis_grants_nothing(string setting)
+    public async Task Service_is_ready_while_only_acquisitions_fail(string setting)
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, setting);
@@ -22,7 +22,7 @@ public sealed class ReadinessTests
     }
 
     [Fact]
-    public async Task It_is_not_ready_if_Redis_answers_but_refuses_renewals()
+    public async Task Service_is_not_ready_when_Redis_rejects_renewals()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis);
@@ -38,7 +38,7 @@ public sealed class ReadinessTests
     }
 
     [Fact]
-    public async Task The_gauges_follow_Redis_and_probes_take_no_lock()
+    public async Task Gauges_reflect_the_Redis_state_and_probes_acquire_no_lock()
     {
         var port = LoopbackPort.Pick();
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100m"] });

@@ -13,11 +13,11 @@ public sealed class ManagedRedisTests
 {
     [Fact]
     [Tier.System]
-    public async Task After_a_failover_behind_one_name_it_is_ready_and_its_leases_and_events_go_on()
+    public async Task Leases_and_events_keep_working_after_a_failover_behind_one_endpoint()
     {
         await using var redis = await RedisBehindOneName.StartAsync();
         await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.Name.Endpoint}", .. TestService.LongDeadlines]);
-        var granted = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
+        var acquired = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
         await service.Http.PutAsync("/v1/kv/a", 1);
 
         await redis.LeaveFormerBehindAsync();
@@ -26,30 +26,30 @@ public sealed class ManagedRedisTests
         await Eventually.BecomesTrueAsync(
             async () => (await redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1,
             "it listens to other replicas on the new primary, without a request");
-        await ShouldServeAsync(service, granted);
+        await ShouldServeAsync(service, acquired);
     }
 
     [Fact]
     [Tier.System]
-    public async Task A_password_file_that_changes_loses_no_lease()
+    public async Task Leases_survive_password_rotation()
     {
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
         using var password = await RotatingPassword.CreateAsync(redis);
         await using var service = await TestService.StartAsync(
             [$"Redis:ConnectionString={redis.Endpoint},user={RotatingPassword.User}", $"Redis:PasswordFile={password.FilePath}", .. TestService.LongDeadlines]);
-        var granted = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
+        var acquired = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
 
         for (var rotation = 0; rotation < 3; rotation++)
         {
             await password.RotateAsync();
             await Eventually.BecomesTrueAsync(
                 async () => (await redis.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "it has logged in again");
-            await ShouldServeAsync(service, granted);
+            await ShouldServeAsync(service, acquired);
         }
     }
 
     [Fact]
-    public async Task The_password_of_the_locks_is_not_sent_to_another_server_of_the_values()
+    public async Task Lock_password_is_not_used_for_a_separate_store_connection()
     {
         using var password = await RotatingPassword.CreateAsync();
         await using var service = await TestService.StartAsync(
@@ -61,16 +61,16 @@ public sealed class ManagedRedisTests
     [Theory]
     [InlineData("127.0.0.1:1", "Redis:PasswordFile cannot be used: the file 'missing' does not exist.")]
     [InlineData("", "Redis:PasswordFile is set, but Redis:ConnectionString is not.")]
-    public async Task A_password_file_that_cannot_work_stops_the_start(string connectionString, string expected)
+    public async Task Startup_fails_with_an_unusable_password_file(string connectionString, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(
+        var exception = await Should.ThrowAsync<OptionsValidationException>(
             () => TestService.StartAsync($"Redis:ConnectionString={connectionString}", "Redis:PasswordFile=missing"));
 
-        refused.Message.ShouldContain(expected);
+        exception.Message.ShouldContain(expected);
     }
 
     [Fact]
-    public async Task A_policy_that_evicts_is_in_the_status_and_the_service_is_ready()
+    public async Task Eviction_policy_produces_a_warning_and_the_service_stays_ready()
     {
         await using var redis = await RedisServer.StartAsync(
             new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"] });
@@ -84,10 +84,10 @@ public sealed class ManagedRedisTests
     }
 
     // Locks, values and idempotency records each use a separate connection.
-    private static async Task ShouldServeAsync(TestService service, Answer granted)
+    private static async Task ShouldServeAsync(TestService service, ServiceResponse acquired)
     {
         var name = $"{Guid.NewGuid():N}";
-        (await service.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PostAsync($"/v1/locks/{name}", body: null, ("Idempotency-Key", name))).Status.ShouldBe(HttpStatusCode.Created);
         (await service.Http.PutAsync($"/v1/kv/{name}", 1, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
     }

@@ -9,18 +9,18 @@ namespace RedisLocking.Server.Tests.Stores;
 public sealed class OutageTests
 {
     [Fact]
-    public async Task A_store_that_is_down_is_unavailable_and_no_conflict_and_comes_back()
+    public async Task Requests_get_503_during_a_Redis_outage_and_the_service_recovers()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, TestService.ShortDeadline);
-        var granted = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
+        var acquired = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         redis.Pause();
 
-        foreach (var answer in await Task.WhenAll(
+        foreach (var response in await Task.WhenAll(
                      service.Http.PostAsync("/v1/locks/b"),
                      service.Http.PostAsync("/v1/locks/b", body: null, ("Idempotency-Key", "k")),
-                     service.Http.PutAsync(granted.Lease),
-                     service.Http.GetAsync(granted.Lease),
+                     service.Http.PutAsync(acquired.Lease),
+                     service.Http.GetAsync(acquired.Lease),
                      service.Http.GetAsync("/v1/locks"),
                      service.Http.GetAsync("/v1/locks/a"),
                      service.Http.DeleteAsync("/v1/locks/a"),
@@ -28,11 +28,11 @@ public sealed class OutageTests
                      service.Http.PutAsync("/v1/kv/a", 1, ("If-None-Match", "*")),
                      service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" } } }),
                      service.Http.PostAsync("/v1/sequences/a"),
-                     service.Http.DeleteAsync(granted.Lease)))
+                     service.Http.DeleteAsync(acquired.Lease)))
         {
-            answer.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-            answer.Problem.ShouldBe("unavailable");
-            answer.Headers["Retry-After"].ShouldBe("1");
+            response.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+            response.Problem.ShouldBe("unavailable");
+            response.Headers["Retry-After"].ShouldBe("1");
         }
 
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
@@ -43,7 +43,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task A_service_starts_without_its_Redis_and_tokens_rise_over_a_flush()
+    public async Task Service_starts_without_Redis_and_tokens_increase_after_a_flush()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
@@ -51,12 +51,12 @@ public sealed class OutageTests
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
 
         await redis.RestartAsync();
-        Answer? granted = null;
+        ServiceResponse? acquired = null;
         await Eventually.BecomesTrueAsync(
-            async () => (granted = await service.Http.PostAsync("/v1/locks/a")).Status == HttpStatusCode.Created, "locks are granted");
+            async () => (acquired = await service.Http.PostAsync("/v1/locks/a")).Status == HttpStatusCode.Created, "locks are granted");
         await redis.CliAsync("FLUSHALL");
 
-        (await service.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(granted!.Token);
-        (await service.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
+        (await service.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(acquired!.Token);
+        (await service.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
     }
 }

@@ -15,7 +15,7 @@ public sealed class PermissionTests
     ];
 
     [Fact]
-    public async Task Everything_works_with_the_permissions_of_the_row_and_those_that_it_names()
+    public async Task Service_works_with_only_the_documented_permissions()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync([.. DocumentedPermissions.Line, .. Rows.SelectMany(DocumentedPermissions.Row)]);
@@ -27,9 +27,9 @@ public sealed class PermissionTests
             "both are subscribed");
         await using var events = await other.Http.ListenAsync();
 
-        var granted = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));
-        granted.Status.ShouldBe(HttpStatusCode.Created, string.Join('\n', await redis.RefusedAsync("locks:", "store:")));
-        (await service.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
+        var acquired = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));
+        acquired.Status.ShouldBe(HttpStatusCode.Created, string.Join('\n', await redis.RefusedAsync("locks:", "store:")));
+        (await service.Http.DeleteAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.DeleteAsync("/v1/request", ("Idempotency-Key", "never-sent"))).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.PutAsync("/v1/kv/settings", new { limit = 3 }, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
         (await service.Http.GetAsync("/v1/kv/settings")).Text.ShouldBe("""{"limit":3}""");
@@ -52,15 +52,15 @@ public sealed class PermissionTests
     [Theory]
     [InlineData("/v1/kv")]
     [InlineData("/v1/locks")]
-    public async Task A_refused_command_is_answered_as_that_and_not_as_an_outage(string route)
+    public async Task Denied_Redis_command_is_reported_as_a_rejection(string route)
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", "-scan"]);
         await using var service = await TestService.StartAsync(redis.Server, "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30");
 
-        var answer = await service.Http.GetAsync(route);
+        var response = await service.Http.GetAsync(route);
 
-        answer.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        answer["title"].ShouldBe("Redis rejected a command");
+        response.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        response["title"].ShouldBe("Redis rejected a command");
     }
 }

@@ -13,15 +13,15 @@ public sealed class StoreSettingTests(RedisServerFixture redis)
     [InlineData("Store:KeyPrefix=a{b", "Store:KeyPrefix must be")]
     [InlineData("Store:Partition=a}b", "Store:Partition must be")]
     [InlineData("Store:OperationDeadline=00:05:00", "Store:OperationDeadline is 00:05:00")]
-    public async Task A_setting_that_is_wrong_stops_the_start(string setting, string expected)
+    public async Task Startup_fails_with_an_invalid_store_setting(string setting, string expected)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Redis:ConnectionString=127.0.0.1:1", setting));
+        var exception = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Redis:ConnectionString=127.0.0.1:1", setting));
 
-        refused.Message.ShouldContain(expected);
+        exception.Message.ShouldContain(expected);
     }
 
     [Fact]
-    public async Task Locks_are_in_the_Redis_of_the_applications_connection_strings()
+    public async Task Service_uses_the_Redis_entry_in_ConnectionStrings()
     {
         var prefix = $"{Guid.NewGuid():N}";
         await using var service = await TestService.StartAsync(

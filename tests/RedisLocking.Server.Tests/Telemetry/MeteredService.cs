@@ -27,15 +27,15 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
             line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
     /// <summary>Sums a metric across instances and formats the nonzero series in order, such as <c>mutex expired=2, read forced=1</c>.</summary>
-    public static async Task<string> SumAsync(string metric, params MeteredService[] replicas) => string.Join(", ", (await Task.WhenAll(replicas.Select(one => one.ReadAsync(metric))))
+    public static async Task<string> SumAsync(string metric, params MeteredService[] instances) => string.Join(", ", (await Task.WhenAll(instances.Select(instance => instance.ReadAsync(metric))))
         .SelectMany(series => series).Where(series => series.Value != 0).GroupBy(series => series.Key)
         .Select(same => $"{same.Key}={same.Sum(series => series.Value)}").Order(StringComparer.Ordinal));
 
-    public static async Task ShouldSumToAsync(string expected, string metric, params MeteredService[] replicas)
+    public static async Task ShouldSumToAsync(string expected, string metric, params MeteredService[] instances)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         string sum;
-        while ((sum = await SumAsync(metric, replicas)) != expected && !patience.IsCancellationRequested)
+        while ((sum = await SumAsync(metric, instances)) != expected && !timeout.IsCancellationRequested)
             await Task.Delay(100);
         sum.ShouldBe(expected, metric);
     }

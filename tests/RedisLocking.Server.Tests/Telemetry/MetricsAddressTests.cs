@@ -19,7 +19,7 @@ public sealed class MetricsAddressTests
     [InlineData("", false, 1)]
     [InlineData("*", false, 0)]
     [InlineData("127.0.0.1", true, 0)]
-    public async Task It_listens_on_all_addresses_and_warns_unless_one_is_set(string address, bool isLoopback, int warnings)
+    public async Task Metrics_port_listens_on_all_addresses_and_warns_unless_an_address_is_set(string address, bool isLoopback, int warnings)
     {
         var port = LoopbackPort.Pick();
         var log = new RecordedLog(LogLevel.Warning);
@@ -28,8 +28,8 @@ public sealed class MetricsAddressTests
         using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
 
         (await metrics.GetAsync("/metrics")).Status.ShouldBe(HttpStatusCode.OK);
-        var bound = service.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Select(one => new Uri(one));
-        bound.Single(one => one.Port == port).IsLoopback.ShouldBe(isLoopback);
+        var bound = service.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Select(url => new Uri(url));
+        bound.Single(url => url.Port == port).IsLoopback.ShouldBe(isLoopback);
         log.Count("Set Metrics:Address").ShouldBe(warnings);
     }
 
@@ -40,7 +40,7 @@ public sealed class MetricsAddressTests
     [InlineData("http://0.0.0.0:80", false)]
     [InlineData("http://[::]:80", false)]
     [InlineData("http://locks.example:80", false)]
-    public void IsWiderThanService_AddressesOfTheService_IsTrueIfAllAreLimited(string urls, bool isWider) =>
+    public void IsWiderThanService_AllServiceAddressesAreRestricted_ReturnsTrue(string urls, bool isWider) =>
         MetricsPort.IsWiderThanService(new ConfigurationBuilder().AddInMemoryCollection([new("urls", urls)]).Build(), 9090).ShouldBe(isWider);
 
     [Theory]
@@ -48,11 +48,11 @@ public sealed class MetricsAddressTests
     [InlineData("127.0.0.1:9090")]
     [InlineData("[::1]:9090")]
     [InlineData("9090")]
-    public async Task Anything_but_an_address_is_refused(string address)
+    public async Task Startup_fails_with_an_invalid_metrics_address(string address)
     {
-        var refused = await Should.ThrowAsync<OptionsValidationException>(() =>
+        var exception = await Should.ThrowAsync<OptionsValidationException>(() =>
             TestService.StartAsync($"Metrics:Port={LoopbackPort.Pick()}", $"Metrics:Address={address}"));
 
-        refused.Failures.ShouldHaveSingleItem().ShouldBe($"Metrics:Address must be an IP address, localhost or *; it is '{address}'.");
+        exception.Failures.ShouldHaveSingleItem().ShouldBe($"Metrics:Address must be an IP address, localhost or *; it is '{address}'.");
     }
 }

@@ -13,7 +13,7 @@ namespace RedisLocking.Server.Tests.Telemetry;
 public sealed partial class MetricsTests(RedisServerFixture redis)
 {
     [Fact]
-    public async Task The_metrics_are_on_their_own_port_and_nothing_else_is()
+    public async Task Metrics_port_serves_only_metrics_and_the_API_port_serves_none()
     {
         var port = LoopbackPort.Pick();
         await using var service = await TestService.StartAsync(redis.Server, $"Metrics:Port={port}");
@@ -44,17 +44,17 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_text_keeps_the_rules_of_the_format()
+    public async Task Metrics_response_follows_the_Prometheus_text_format()
     {
         var port = LoopbackPort.Pick();
         await using var service = await TestService.StartAsync(redis.Server, $"Metrics:Port={port}");
         using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
         await service.Http.PostAsync("/v1/locks/a");
 
-        var answer = await metrics.GetAsync("/metrics");
+        var response = await metrics.GetAsync("/metrics");
 
-        answer.Headers["Content-Type"].ShouldBe("text/plain; version=0.0.4; charset=utf-8");
-        FormatMistakes(answer.Text).ShouldBeEmpty();
+        response.Headers["Content-Type"].ShouldBe("text/plain; version=0.0.4; charset=utf-8");
+        FindFormatErrors(response.Text).ShouldBeEmpty();
     }
 
     [Theory]
@@ -65,8 +65,8 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     [InlineData("# TYPE a counter\na{b=\"c\"} 1\na{b=\"c\"} 2\n", "stands twice")]
     [InlineData("# TYPE a histogram\na_bucket{le=\"1\"} 2\na_bucket{le=\"+Inf\"} 1\na_sum 1\na_count 1\n", "falls")]
     [InlineData("# TYPE a counter\na 1", "line break")]
-    public void FormatMistakes_TextsRightAndWrong_FindsWhatIsWrong(string text, string mistake) =>
-        string.Join(' ', FormatMistakes(text)).ShouldContain(mistake);
+    public void Format_validator_detects_each_kind_of_error(string text, string expectedError) =>
+        string.Join(' ', FindFormatErrors(text)).ShouldContain(expectedError);
 
     [Fact]
     public void Collect_SeriesThatIsNoLongerObserved_IsLeftOut()
@@ -84,7 +84,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public void Write_EveryKindOfInstrument_IsReadAsItIs()
+    public void Write_EveryKindOfInstrument_ProducesTheExpectedText()
     {
         using var meter = new Meter("RedisLocking.Test");
         using var listener = new MetricListener(["RedisLocking.Test"]);
@@ -102,7 +102,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
 
         var text = PrometheusText.Write(listener.Collect());
 
-        FormatMistakes(text).ShouldBeEmpty();
+        FindFormatErrors(text).ShouldBeEmpty();
         text.ShouldBe("""
             # HELP some_duration_seconds 
             # TYPE some_duration_seconds histogram
@@ -128,28 +128,28 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public void Measure_MoreSetsOfTagsThanAreKept_CountsTheRestTogether()
+    public void Measure_SeriesLimitExceeded_UsesTheOverflowSeries()
     {
         using var meter = new Meter("RedisLocking.Test.Many");
         using var listener = new MetricListener(["RedisLocking.Test.Many"]);
         var counter = meter.CreateCounter<long>("some.thing");
-        for (var tag = 0; tag < Metric.MostSeries + 5; tag++)
+        for (var tag = 0; tag < Metric.MaxSeries + 5; tag++)
             counter.Add(1, new KeyValuePair<string, object?>("tag", tag));
 
         var text = PrometheusText.Write(listener.Collect());
 
-        Samples(text).Count().ShouldBe(Metric.MostSeries + 1);
+        Samples(text).Count().ShouldBe(Metric.MaxSeries + 1);
         text.ShouldContain("some_thing_total{otel_metric_overflow=\"true\"} 5\n");
     }
 
     private static IEnumerable<string> Samples(string text) => text.Split('\n').Where(line => line.Length > 0 && line[0] != '#');
 
     /// <summary>Returns the violations of the Prometheus text exposition format.</summary>
-    private static List<string> FormatMistakes(string text)
+    private static List<string> FindFormatErrors(string text)
     {
-        var mistakes = new List<string>();
+        var errors = new List<string>();
         if (!text.EndsWith('\n'))
-            mistakes.Add("The last line has no line break.");
+            errors.Add("The last line has no line break.");
         var types = new Dictionary<string, string>(StringComparer.Ordinal);
         var seen = new HashSet<string>(StringComparer.Ordinal);
         var buckets = new Dictionary<string, double>(StringComparer.Ordinal);
@@ -160,13 +160,13 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
             if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
             {
                 if (!types.TryAdd(line.Split(' ')[2], line.Split(' ')[3]))
-                    mistakes.Add($"{line}: two TYPEs of one name.");
+                    errors.Add($"{line}: two TYPEs of one name.");
                 continue;
             }
 
             if (Sample().Match(line) is not { Success: true } sample)
             {
-                mistakes.Add($"'{line}' is no sample.");
+                errors.Add($"'{line}' is no sample.");
                 continue;
             }
 
@@ -176,20 +176,20 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
                     type => type.Value == "histogram"
                         && name.StartsWith(type.Key, StringComparison.Ordinal)
                         && name[type.Key.Length..] is "_bucket" or "_sum" or "_count"))
-                mistakes.Add($"{name} has no TYPE.");
+                errors.Add($"{name} has no TYPE.");
             if (!seen.Add(name + sample.Groups["labels"].Value))
-                mistakes.Add($"'{line}' stands twice.");
+                errors.Add($"'{line}' stands twice.");
             if (name.EndsWith("_bucket", StringComparison.Ordinal))
             {
                 var series = name + Bound().Replace(sample.Groups["labels"].Value, "");
                 var value = double.Parse(sample.Groups["value"].Value, CultureInfo.InvariantCulture);
                 if (buckets.TryGetValue(series, out var before) && value < before)
-                    mistakes.Add($"'{line}' falls.");
+                    errors.Add($"'{line}' falls.");
                 buckets[series] = value;
             }
         }
 
-        return mistakes;
+        return errors;
     }
 
     [GeneratedRegex("""^(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)(?<labels>\{([a-zA-Z_][a-zA-Z0-9_]*="([^"\\]|\\["\\n])*",?)*\})? (?<value>[-+]?(\d+(\.\d+)?([eE][-+]?\d+)?|Inf)|NaN)$""")]

@@ -13,7 +13,7 @@ public sealed class OtlpExportTests
     private const string HttpProtobuf = "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf";
 
     [Fact]
-    public async Task The_span_of_a_request_says_its_route_method_path_and_status()
+    public async Task Request_span_includes_the_route_method_path_and_status()
     {
         var name = $"order-{Guid.NewGuid():N}";
         await using var receiver = await OtlpReceiver.StartAsync();
@@ -34,7 +34,7 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
-    public async Task No_handle_and_no_key_is_exported()
+    public async Task Exported_telemetry_contains_no_lease_handle_or_key()
     {
         var key = NewApiKey.Create();
         await using var receiver = await OtlpReceiver.StartAsync();
@@ -67,7 +67,7 @@ public sealed class OtlpExportTests
     [Theory]
     [InlineData("TRACES", "METRICS")]
     [InlineData("METRICS", "TRACES")]
-    public async Task A_signals_own_endpoint_exports_that_signal_alone(string signal, string other)
+    public async Task Signal_specific_endpoint_exports_only_that_signal(string signal, string other)
     {
         await using var receiver = await OtlpReceiver.StartAsync();
         string[] settings =
@@ -88,13 +88,13 @@ public sealed class OtlpExportTests
     [InlineData("OTEL_EXPORTER_OTLP_METRICS_PROTOCOL", "http/json", "OTEL_EXPORTER_OTLP_METRICS_PROTOCOL must be grpc or http/protobuf; it is 'http/json'.")]
     [InlineData("OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "10s", "OTEL_EXPORTER_OTLP_TRACES_TIMEOUT must be a number of milliseconds; it is '10s'.")]
     [InlineData("OTEL_EXPORTER_OTLP_TRACES_COMPRESSION", "zip", "OTEL_EXPORTER_OTLP_TRACES_COMPRESSION must be none or gzip; it is 'zip'.")]
-    public async Task A_wrong_value_stops_the_start_and_is_named(string variable, string value, string message)
+    public async Task Startup_fails_with_an_invalid_OTLP_setting(string variable, string value, string message)
     {
         await using var receiver = await OtlpReceiver.StartAsync();
 
-        var refused = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf, $"{variable}={value}")
+        var rejected = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf, $"{variable}={value}")
             .ShouldThrowAsync<OptionsValidationException>();
 
-        refused.Failures.ShouldBe([message]);
+        rejected.Failures.ShouldBe([message]);
     }
 }

@@ -14,7 +14,7 @@ namespace RedisLocking.Server.Tests.Telemetry;
 public sealed class SecretTests
 {
     [Fact]
-    public async Task No_log_says_a_handle_or_a_key()
+    public async Task Logs_contain_no_lease_handle_or_key()
     {
         var key = NewApiKey.Create();
         var app = LockService.Create(
@@ -29,18 +29,18 @@ public sealed class SecretTests
             await app.StartAsync().WithPatience();
             using var open = new ServiceClient(new Uri(app.Urls.First()));
             using var client = open.With(key.Key);
-            var granted = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "key-of-mine"));
-            await client.PutAsync(granted.Lease);
-            await client.PutAsync(granted.Lease + "x");
+            var acquired = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "key-of-mine"));
+            await client.PutAsync(acquired.Lease);
+            await client.PutAsync(acquired.Lease + "x");
             await client.DeleteAsync("/v1/locks/a");
-            await client.DeleteAsync(granted.Lease);
+            await client.DeleteAsync(acquired.Lease);
 
             await app.StopAsync().WithPatience();
 
             recorded.Lines.ShouldContain(line => line.Contains("force-released lock 'a'", StringComparison.Ordinal));
             recorded.Lines.ShouldContain(line => line.Contains("RequestPath:/v1/leases/*", StringComparison.Ordinal));
             recorded.Lines.ShouldAllBe(
-                line => !line.Contains(granted["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("key-of-mine"));
+                line => !line.Contains(acquired["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("key-of-mine"));
         }
     }
 
@@ -49,7 +49,7 @@ public sealed class SecretTests
     [InlineData("/v1/leases/AbC-9/value", "/v1/leases/*")]
     [InlineData("/V1/Leases/AbC-9", "/V1/Leases/*")]
     [InlineData("/v1/locks/a", "/v1/locks/a")]
-    public void OnEnd_ASpanOfARequest_HasNoHandleInIt(string path, string expected)
+    public void OnEnd_RequestSpan_RedactsTheLeaseHandle(string path, string expected)
     {
         using var span = new Activity("request");
         span.SetTag("url.path", path);

@@ -14,15 +14,15 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     private const string Unavailable = "redislocking_service_unavailable_total";
 
     [Fact]
-    public async Task A_replica_that_is_only_probed_and_scraped_has_its_counters_at_0()
+    public async Task Idle_instance_exports_its_counters_as_0()
     {
-        await using var replica = await StartAsync(port => TestService.StartAsync(redis.Server, port));
+        await using var instance = await StartAsync(port => TestService.StartAsync(redis.Server, port));
 
-        await Eventually.BecomesTrueAsync(async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
-        await replica.Http.GetAsync("/healthz");
+        await Eventually.BecomesTrueAsync(async () => (await instance.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
+        await instance.Http.GetAsync("/healthz");
 
         foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused" })
-            (await replica.ReadAsync($"redislocking_{counter}_total")).Values.Distinct().ShouldBe([0], counter);
+            (await instance.ReadAsync($"redislocking_{counter}_total")).Values.Distinct().ShouldBe([0], counter);
         foreach (var histogram in new[]
         {
             "redislocking_wait_duration_seconds",
@@ -30,54 +30,54 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
             "redislocking_call_locks",
             "http_server_request_duration_seconds",
         })
-            (await replica.ReadAsync($"{histogram}_count")).ShouldBeEmpty(histogram);
-        (await replica.ReadAsync("redislocking_service_uptime_seconds"))[""].ShouldBeGreaterThan(0);
+            (await instance.ReadAsync($"{histogram}_count")).ShouldBeEmpty(histogram);
+        (await instance.ReadAsync("redislocking_service_uptime_seconds"))[""].ShouldBeGreaterThan(0);
     }
 
     [Fact]
-    public async Task The_counters_of_values_start_at_0_with_their_store()
+    public async Task Store_counters_start_at_0_when_the_store_is_first_used()
     {
-        await using var replica = await StartAsync(port => TestService.StartAsync(redis.Server, port));
+        await using var instance = await StartAsync(port => TestService.StartAsync(redis.Server, port));
 
-        await replica.Http.GetAsync("/v1/kv/a");
+        await instance.Http.GetAsync("/v1/kv/a");
 
         foreach (var metric in new[] { "watches", "watch_changes_total", "history_misses_total" })
-            (await replica.ReadAsync($"redislocking_store_{metric}"))[""].ShouldBe(0, metric);
+            (await instance.ReadAsync($"redislocking_store_{metric}"))[""].ShouldBe(0, metric);
     }
 
     [Fact]
     [Tier.System]
-    public async Task Each_request_that_Redis_fails_is_counted_also_one_that_never_asks_for_its_lock()
+    public async Task Every_request_that_fails_because_of_Redis_is_counted_as_unavailable()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var replica = await StartAsync(port => TestService.StartAsync(server, port, TestService.ShortDeadline));
-        var held = await replica.Http.PostAsync("/v1/locks/a");
-        (await replica.Http.PostAsync("/v1/locks/a", new { mode = "read" })).Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
+        await using var instance = await StartAsync(port => TestService.StartAsync(server, port, TestService.ShortDeadline));
+        var held = await instance.Http.PostAsync("/v1/locks/a");
+        (await instance.Http.PostAsync("/v1/locks/a", new { mode = "read" })).Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
         await server.KillAsync();
 
-        var answers = await Task.WhenAll(
-            replica.Http.PostAsync("/v1/locks/b"),
-            replica.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")),
-            replica.Http.PutAsync(held.Lease));
+        var responses = await Task.WhenAll(
+            instance.Http.PostAsync("/v1/locks/b"),
+            instance.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")),
+            instance.Http.PutAsync(held.Lease));
         await Eventually.BecomesTrueAsync(
-            async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "a probe has failed too");
+            async () => (await instance.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "a probe has failed too");
 
-        answers.Select(answer => answer.Status).ShouldAllBe(status => status == HttpStatusCode.ServiceUnavailable);
-        await ShouldSumToAsync("=3", Unavailable, replica);
+        responses.Select(response => response.Status).ShouldAllBe(status => status == HttpStatusCode.ServiceUnavailable);
+        await ShouldSumToAsync("=3", Unavailable, instance);
     }
 
     [Fact]
-    public async Task The_gauge_of_the_keys_file_is_1_while_it_is_wrong()
+    public async Task Keys_file_gauge_is_1_while_the_file_is_invalid()
     {
-        const string Wrong = "redislocking_service_keys_file_wrong";
-        await using var replica = await StartAsync(port => TestService.StartAsync(port));
-        var ring = replica.Service.Services.GetRequiredService<ApiKeyRing>();
-        (await replica.ReadAsync(Wrong))[""].ShouldBe(0);
+        const string KeysFileGauge = "redislocking_service_keys_file_wrong";
+        await using var instance = await StartAsync(port => TestService.StartAsync(port));
+        var ring = instance.Service.Services.GetRequiredService<ApiKeyRing>();
+        (await instance.ReadAsync(KeysFileGauge))[""].ShouldBe(0);
 
         ring.TryReplace(KeysFile.Parse("{"));
-        (await replica.ReadAsync(Wrong))[""].ShouldBe(1);
+        (await instance.ReadAsync(KeysFileGauge))[""].ShouldBe(1);
 
         ring.TryReplace(KeysFile.Parse($$"""{"ApiKeys":[{"Name":"one","Hash":"{{NewApiKey.Create().Hash}}","Scopes":["lock"]}]}"""));
-        (await replica.ReadAsync(Wrong))[""].ShouldBe(0);
+        (await instance.ReadAsync(KeysFileGauge))[""].ShouldBe(0);
     }
 }

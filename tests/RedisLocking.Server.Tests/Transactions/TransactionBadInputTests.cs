@@ -56,36 +56,36 @@ public sealed class TransactionBadInputTests
         """{"compare":[{"target":"value","key":"a","operator":"equal","operand":9007199254740993}]}""",
         "compare[0]: The value of 'a' is compared as a double")]
     [InlineData("""{"compare":[{"target":"value","key":"a","operator":"equal","operand":"\udc00"}]}""", "compare[0].operand has half of a surrogate pair")]
-    public async Task A_transaction_that_is_none_is_told_what_is_allowed_and_where(string body, string expected)
+    public async Task Invalid_transaction_returns_400_with_the_location_of_the_error(string body, string expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await PostAsync(service, body);
+        var response = await PostAsync(service, body);
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer.Problem.ShouldBe("bad-request");
-        answer["detail"].ShouldContain(expected);
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response.Problem.ShouldBe("bad-request");
+        response["detail"].ShouldContain(expected);
     }
 
     [Theory]
     [InlineData(1000, HttpStatusCode.OK)]
     [InlineData(1001, HttpStatusCode.BadRequest)]
-    public async Task A_transaction_has_1000_operations_at_most(int operations, HttpStatusCode expected)
+    public async Task Transaction_is_limited_to_1000_operations(int operations, HttpStatusCode expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await PostAsync(service, Then(Enumerable.Range(0, operations).Select(one => $$$"""{"op":"put","key":"{{{one}}}","value":{{{one}}}}""")));
+        var response = await PostAsync(service, Then(Enumerable.Range(0, operations).Select(index => $$$"""{"op":"put","key":"{{{index}}}","value":{{{index}}}}""")));
 
-        answer.Status.ShouldBe(expected);
+        response.Status.ShouldBe(expected);
         if (expected == HttpStatusCode.BadRequest)
-            answer["detail"].ShouldContain("1001 operations; at most 1000");
+            response["detail"].ShouldContain("1001 operations; at most 1000");
     }
 
     [Theory]
     [InlineData(16, HttpStatusCode.OK)]
     [InlineData(17, HttpStatusCode.BadRequest)]
     [InlineData(100, HttpStatusCode.BadRequest)]
-    public async Task Transactions_are_nested_16_deep_at_most_and_have_values_of_64_levels(int levels, HttpStatusCode expected)
+    public async Task Transaction_nesting_is_limited_to_16_levels_regardless_of_value_depth(int levels, HttpStatusCode expected)
     {
         await using var service = await TestService.StartAsync();
         var body = $$"""{"then":[{"op":"put","key":"a","value":{{new string('[', 64)}}{{new string(']', 64)}}}]}""";
@@ -99,7 +99,7 @@ public sealed class TransactionBadInputTests
     [InlineData(1024 * 1024, 1, HttpStatusCode.OK)]
     [InlineData((1024 * 1024) + 1, 1, HttpStatusCode.BadRequest)]
     [InlineData(1024 * 1024, 4, HttpStatusCode.RequestEntityTooLarge)]
-    public async Task A_value_has_1_MB_at_most_and_a_transaction_4_MB(int bytes, int values, HttpStatusCode expected)
+    public async Task Value_is_limited_to_1_MB_and_a_transaction_to_4_MB(int bytes, int values, HttpStatusCode expected)
     {
         await using var service = await TestService.StartAsync();
         var text = new string('a', bytes - 2);
@@ -110,6 +110,6 @@ public sealed class TransactionBadInputTests
 
     private static string Then(IEnumerable<string> operations) => $$"""{"then":[{{string.Join(',', operations)}}]}""";
 
-    private static Task<Answer> PostAsync(TestService service, string body) =>
+    private static Task<ServiceResponse> PostAsync(TestService service, string body) =>
         service.Http.PostAsync("/v1/kv", new StringContent(body, Encoding.UTF8, "application/json"), ("Expect", "100-continue"));
 }

@@ -38,20 +38,20 @@ public sealed class TransactionTests(RedisServerFixture redis)
             .ShouldBe(
                 $$$"""{"op":"get","key":"sale:42","entry":{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}}""");
 
-        var refused = await service.Http.PostAsync("/v1/kv", sale);
-        refused["succeeded"].ShouldBe("False");
-        refused["revision"].ShouldBe(sold["revision"]);
-        Results(refused)[0].GetProperty("entry").GetProperty("value").GetInt32().ShouldBe(0);
-        Results(refused)[1].ToString().ShouldBe("""{"op":"get","key":"nothing","entry":null}""");
+        var rejected = await service.Http.PostAsync("/v1/kv", sale);
+        rejected["succeeded"].ShouldBe("False");
+        rejected["revision"].ShouldBe(sold["revision"]);
+        Results(rejected)[0].GetProperty("entry").GetProperty("value").GetInt32().ShouldBe(0);
+        Results(rejected)[1].ToString().ShouldBe("""{"op":"get","key":"nothing","entry":null}""");
     }
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Transactions_nest_and_see_what_was_done_before_them(string store)
+    public async Task Nested_transaction_sees_the_results_of_previous_operations(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
-        var answer = await service.Http.PostAsync("/v1/kv", new
+        var response = await service.Http.PostAsync("/v1/kv", new
         {
             then = new object[]
             {
@@ -69,10 +69,10 @@ public sealed class TransactionTests(RedisServerFixture redis)
             },
         });
 
-        var revision = answer["revision"];
-        Results(answer)[1].ToString().ShouldBe($$$"""{"op":"group","key":"order:42","version":{{{revision}}}}""");
-        Results(answer)[2].GetProperty("op").GetString().ShouldBe("transaction");
-        var nested = Results(answer)[2].GetProperty("transaction");
+        var revision = response["revision"];
+        Results(response)[1].ToString().ShouldBe($$$"""{"op":"group","key":"order:42","version":{{{revision}}}}""");
+        Results(response)[2].GetProperty("op").GetString().ShouldBe("transaction");
+        var nested = Results(response)[2].GetProperty("transaction");
         nested.GetProperty("succeeded").GetBoolean().ShouldBeFalse();
         nested.GetProperty("results")[0].ToString().ShouldBe($$$"""{"op":"delete","key":"{order:42}:head","version":{{{revision}}}}""");
         nested.GetProperty("results")[1].GetProperty("version").GetInt64().ShouldBe(0);
@@ -81,12 +81,12 @@ public sealed class TransactionTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Values_that_do_not_compare_are_told_and_nothing_is_changed(string store)
+    public async Task Incomparable_value_returns_422_and_changes_nothing(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PutAsync("/v1/kv/a", new { b = 1 }, ("If-None-Match", "*"));
 
-        var answer = await service.Http.PostAsync("/v1/kv", new
+        var response = await service.Http.PostAsync("/v1/kv", new
         {
             then = new object[]
             {
@@ -95,14 +95,14 @@ public sealed class TransactionTests(RedisServerFixture redis)
             },
         });
 
-        (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "not-comparable"));
-        answer["detail"].ShouldContain("The value of 'a' is an object or array");
+        (response.Status, response.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "not-comparable"));
+        response["detail"].ShouldContain("The value of 'a' is an object or array");
         (await service.Http.GetAsync("/v1/kv/c")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Values_are_compared_with_any_JSON_and_numbers_are_taken_with_the_changes(string store)
+    public async Task Transaction_compares_JSON_objects_and_advances_sequences(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PutAsync("/v1/kv/a", new { b = true, c = new { d = 1 } }, ("If-None-Match", "*"));
@@ -117,9 +117,9 @@ public sealed class TransactionTests(RedisServerFixture redis)
             then = new object[] { new { op = "next", key = "order", count = 2 }, new { op = "next", key = "order" } },
         };
 
-        var answer = await service.Http.PostAsync("/v1/kv", body);
-        Results(answer)[0].ToString().ShouldBe("""{"op":"next","key":"order","first":1,"last":2}""");
-        Results(answer)[1].GetProperty("first").GetInt64().ShouldBe(3);
+        var response = await service.Http.PostAsync("/v1/kv", body);
+        Results(response)[0].ToString().ShouldBe("""{"op":"next","key":"order","first":1,"last":2}""");
+        Results(response)[1].GetProperty("first").GetInt64().ShouldBe(3);
         (await service.Http.PostAsync("/v1/kv", body))["succeeded"].ShouldBe("False");
 
         await service.Http.PutAsync("/v1/sequences/order", new { range = new { maximum = 4 } });
@@ -129,7 +129,7 @@ public sealed class TransactionTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task Two_hash_slots_of_a_Cluster_are_refused_with_the_two_keys()
+    public async Task Transaction_across_hash_slots_returns_400_with_both_keys()
     {
         await using var cluster = await RedisCluster.StartAsync();
         await using var service = await TestService.StartAsync(
@@ -144,5 +144,5 @@ public sealed class TransactionTests(RedisServerFixture redis)
         (await service.Http.PostAsync("/v1/sequences/b"))["first"].ShouldBe("1");
     }
 
-    private static JsonElement Results(Answer answer) => answer.Json.GetProperty("results");
+    private static JsonElement Results(ServiceResponse response) => response.Json.GetProperty("results");
 }

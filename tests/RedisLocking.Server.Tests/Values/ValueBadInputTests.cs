@@ -9,14 +9,14 @@ namespace RedisLocking.Server.Tests.Values;
 public sealed class ValueBadInputTests
 {
     [Fact]
-    public async Task Who_says_nothing_of_what_is_there_is_told_to()
+    public async Task Write_without_a_precondition_returns_428()
     {
         await using var service = await TestService.StartAsync();
 
-        foreach (var answer in new[] { await service.Http.PutAsync("/v1/kv/a", 1), await service.Http.DeleteAsync("/v1/kv/a") })
+        foreach (var response in new[] { await service.Http.PutAsync("/v1/kv/a", 1), await service.Http.DeleteAsync("/v1/kv/a") })
         {
-            (answer.Status, answer.Problem).ShouldBe((HttpStatusCode.PreconditionRequired, "precondition-required"));
-            answer["detail"].ShouldContain("If-Match");
+            (response.Status, response.Problem).ShouldBe((HttpStatusCode.PreconditionRequired, "precondition-required"));
+            response["detail"].ShouldContain("If-Match");
         }
     }
 
@@ -25,25 +25,25 @@ public sealed class ValueBadInputTests
     [InlineData("If-Match", "\"1\", \"2\"")]
     [InlineData("If-Match", "")]
     [InlineData("If-None-Match", "\"1\"")]
-    public async Task A_header_that_says_something_else_is_a_bad_request(string name, string value)
+    public async Task Invalid_precondition_header_is_rejected(string name, string value)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PutAsync("/v1/kv/a", 1, (name, value));
+        var response = await service.Http.PutAsync("/v1/kv/a", 1, (name, value));
 
-        answer.Status.ShouldBeOneOf(HttpStatusCode.BadRequest, value.Length == 0 ? HttpStatusCode.PreconditionRequired : HttpStatusCode.BadRequest);
+        response.Status.ShouldBeOneOf(HttpStatusCode.BadRequest, value.Length == 0 ? HttpStatusCode.PreconditionRequired : HttpStatusCode.BadRequest);
         (await service.Http.GetAsync("/v1/kv/a")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
 
     [Fact]
-    public async Task Both_headers_at_once_are_a_bad_request()
+    public async Task Request_with_both_If_Match_and_If_None_Match_returns_400()
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PutAsync("/v1/kv/a", 1, ("If-Match", "*"), ("If-None-Match", "*"));
+        var response = await service.Http.PutAsync("/v1/kv/a", 1, ("If-Match", "*"), ("If-None-Match", "*"));
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer["detail"].ShouldContain("not both");
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response["detail"].ShouldContain("not both");
     }
 
     [Theory]
@@ -52,18 +52,18 @@ public sealed class ValueBadInputTests
     [InlineData("""{"a":1,"a":2}""", "without duplicate fields")]
     [InlineData("\"\\ud800\"", "half of a surrogate pair")]
     [InlineData("""{"\udc00":1}""", "half of a surrogate pair")]
-    public async Task A_value_that_is_none_is_a_bad_request(string body, string expected)
+    public async Task Invalid_JSON_value_returns_400(string body, string expected)
     {
         await using var service = await TestService.StartAsync();
 
-        var answer = await service.Http.PutAsync("/v1/kv/a", new StringContent(body, Encoding.UTF8, "application/json"), ("If-None-Match", "*"));
+        var response = await service.Http.PutAsync("/v1/kv/a", new StringContent(body, Encoding.UTF8, "application/json"), ("If-None-Match", "*"));
 
-        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
-        answer["detail"].ShouldContain(expected);
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response["detail"].ShouldContain(expected);
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_UTF8_are_a_bad_request()
+    public async Task Value_that_is_not_UTF8_returns_400()
     {
         await using var service = await TestService.StartAsync();
         var body = new ByteArrayContent([(byte)'"', 0xC0, 0xAF, (byte)'"']);
@@ -75,7 +75,7 @@ public sealed class ValueBadInputTests
     [Theory]
     [InlineData(64, HttpStatusCode.Created)]
     [InlineData(65, HttpStatusCode.BadRequest)]
-    public async Task A_value_has_64_levels_at_most(int levels, HttpStatusCode expected)
+    public async Task Value_is_limited_to_64_nesting_levels(int levels, HttpStatusCode expected)
     {
         await using var service = await TestService.StartAsync();
         var body = new string('[', levels) + new string(']', levels);
@@ -86,7 +86,7 @@ public sealed class ValueBadInputTests
     [Theory]
     [InlineData(1024 * 1024, HttpStatusCode.Created)]
     [InlineData((1024 * 1024) + 1, HttpStatusCode.RequestEntityTooLarge)]
-    public async Task A_value_has_1_MB_at_most(int bytes, HttpStatusCode expected)
+    public async Task Value_is_limited_to_1_MB(int bytes, HttpStatusCode expected)
     {
         await using var service = await TestService.StartAsync();
         var body = $"\"{new string('a', bytes - 2)}\"";
@@ -96,7 +96,7 @@ public sealed class ValueBadInputTests
     }
 
     [Fact]
-    public async Task A_body_of_another_kind_and_a_path_without_a_key_are_told_what_is_allowed()
+    public async Task Unsupported_content_type_and_invalid_key_are_rejected()
     {
         await using var service = await TestService.StartAsync();
 

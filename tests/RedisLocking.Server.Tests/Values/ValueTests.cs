@@ -60,7 +60,7 @@ public sealed class ValueTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task Of_many_who_add_to_a_value_at_once_nobody_is_lost(string store)
+    public async Task Concurrent_conditional_increments_lose_no_update(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PutAsync("/v1/kv/counter", 0, IsNew);
@@ -90,7 +90,7 @@ public sealed class ValueTests(RedisServerFixture redis)
     [InlineData("\"größer 🔒 <b>\"")]
     [InlineData("[1,[2,{\"a\":null}]]")]
     [InlineData("{}")]
-    public async Task Any_JSON_is_a_value_and_comes_back_as_it_was(string json)
+    public async Task Any_JSON_value_round_trips_unchanged(string json)
     {
         await using var service = await TestService.StartAsync();
 
@@ -105,7 +105,7 @@ public sealed class ValueTests(RedisServerFixture redis)
     [InlineData("a%252Fb")]
     [InlineData("%7Border:42%7D:line")]
     [InlineData("%0A")]
-    public async Task A_key_may_hold_anything(string path)
+    public async Task Value_key_can_contain_special_characters(string path)
     {
         await using var service = await TestService.StartAsync(redis.Server);
 
@@ -115,7 +115,7 @@ public sealed class ValueTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Applications_with_the_library_and_clients_of_the_service_have_the_same_values()
+    public async Task Library_and_service_clients_share_values()
     {
         var prefix = $"{Guid.NewGuid():N}";
         await using var service = await TestService.StartAsync(redis.Server, $"Store:KeyPrefix={prefix}");

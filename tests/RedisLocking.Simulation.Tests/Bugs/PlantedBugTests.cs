@@ -15,7 +15,7 @@ public sealed class PlantedBugTests
 
     [Theory]
     [MemberData(nameof(Patches))]
-    public void The_code_that_a_patch_changes_still_exists(string patch)
+    public void Code_that_each_planted_bug_patches_still_exists(string patch)
     {
         var files = RepositoryRoot.Read($"{Folder}/{patch}").Split("\n+++ b/")[1..];
 

@@ -5,9 +5,9 @@ namespace RedisLocking.Simulation.Tests.Promises;
 /// <summary>Represents a worker's attempt to acquire a lock.</summary>
 /// <param name="worker">The caller.</param>
 /// <param name="request">The requested lock and its options.</param>
-/// <param name="began">The time of the call.</param>
+/// <param name="startedAt">The time of the call.</param>
 /// <param name="cancellation">The caller's cancellation token.</param>
-internal sealed class Attempt(Worker worker, Request request, TimeSpan began, CancellationToken cancellation)
+internal sealed class Attempt(Worker worker, Request request, TimeSpan startedAt, CancellationToken cancellation)
 {
     public Worker Worker => worker;
 
@@ -15,7 +15,7 @@ internal sealed class Attempt(Worker worker, Request request, TimeSpan began, Ca
 
     public Request Request => request;
 
-    public TimeSpan Began => began;
+    public TimeSpan StartedAt => startedAt;
 
     public CancellationToken Cancellation => cancellation;
 
@@ -31,5 +31,5 @@ internal sealed class Attempt(Worker worker, Request request, TimeSpan began, Ca
     public TimeSpan? EndedAt { get; set; }
 
     /// <summary>Gets the time for which the process has run since the call, excluding pauses.</summary>
-    public TimeSpan RunningTime => Process.RunningTime - (began - PausedBefore);
+    public TimeSpan RunningTime => Process.RunningTime - (startedAt - PausedBefore);
 }

@@ -76,8 +76,8 @@ internal sealed class History(Run run)
     public bool MayStay(string id) => _mayStay.Any(stored => IsFor(stored, id));
 
     /// <summary>Returns when a server last lost the entry, its session, or the reader that it was being downgraded to, or null if none did.</summary>
-    public TimeSpan? ForgottenAt(Hold hold) =>
-        ForgottenAt(id => IsFor(id, hold.Id) || id == hold.Session?.Id || id == _readerOfWriter.GetValueOrDefault(hold.Id));
+    public TimeSpan? ForgottenAt(LockEntry lockEntry) =>
+        ForgottenAt(id => IsFor(id, lockEntry.Id) || id == lockEntry.Session?.Id || id == _readerOfWriter.GetValueOrDefault(lockEntry.Id));
 
     public TimeSpan? ForgottenAt(Func<string, bool> isWanted) => _forgotten.FindLast(loss => isWanted(loss.Id)) is { Id: not null } last ? last.At : null;
 
@@ -95,14 +95,14 @@ internal sealed class History(Run run)
     {
         foreach (var server in run.Servers)
         {
-            foreach (var key in (string[])[Request.KeyOf(name), Request.KeyOf(name) + (withWaiters ? LockKeys.QueueSuffix : "")])
+            foreach (var key in (string[])[Request.GetKey(name), Request.GetKey(name) + (withWaiters ? LockKeys.QueueSuffix : "")])
             {
                 var states = _changes.FindAll(change => change.Server == server && change.Key == key);
                 foreach (var (_, _, _, entry) in states[Math.Max(states.FindLastIndex(state => state.At < since), 0)..])
                 {
                     foreach (var (id, ends) in IdsIn(key, entry))
                     {
-                        if (ends == Entry.Never || server.TimeOf(ends + 1) >= since)
+                        if (ends == Entry.Never || server.ToProcessTime(ends + 1) >= since)
                             yield return id;
                     }
                 }
@@ -119,8 +119,8 @@ internal sealed class History(Run run)
         var isMutex = run.Scenario.Permits is null;
         var shown = isMutex ? key : key + LockKeys.QueueSuffix;
         return _changes.Where(change => change.Key == shown).Reverse()
-            .TakeWhile(change => change.Entry is { } entry && change.Server.TimeOf(entry.Ends) > run.Now
-                && (isMutex ? entry.Text!.EndsWith('+') : entry.Members.Any(place => run.ProcessOf(place.Name) != process)))
+            .TakeWhile(change => change.Entry is { } entry && change.Server.ToProcessTime(entry.Ends) > run.Now
+                && (isMutex ? entry.Text!.EndsWith('+') : entry.Members.Any(member => run.GetProcess(member.Name) != process)))
             .Min(change => (TimeSpan?)change.At);
     }
 
@@ -136,7 +136,7 @@ internal sealed class History(Run run)
         if (entry is null)
             return [];
         if (key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal))
-            return entry.Members.Select(place => (place.Name, entry.Ends));
+            return entry.Members.Select(member => (member.Name, entry.Ends));
         return entry.Holders.Where(holder => holder.Id.StartsWith("v1/", StringComparison.Ordinal));
     }
 }

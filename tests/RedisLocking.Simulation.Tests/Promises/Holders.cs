@@ -14,17 +14,17 @@ internal sealed class Holders(Run run)
     private Scenario Scenario => run.Scenario;
 
     /// <summary>Returns when the lock expires for the ID on a majority of the servers, or null if the ID doesn't hold the lock.</summary>
-    public static TimeSpan? EndOf(Run run, string key, string id)
+    public static TimeSpan? GetExpiration(Run run, string key, string id)
     {
         var ends = Array.ConvertAll(run.Servers, server =>
             server.Keys[key]?.Holders.FirstOrDefault(holder => History.IsFor(holder.Id, id)) is { Id: not null } found
-                ? server.TimeOf(found.Ends) : (TimeSpan?)null);
+                ? server.ToProcessTime(found.Ends) : (TimeSpan?)null);
         Array.Sort(ends);
         return ends[ends.Length / 2];
     }
 
     // A running holder might watch only its cancellation token, so the engine must signal it. A paused holder can only check the clock when it resumes.
-    public static bool Believes(Process process, RedisLease lease) => !process.HasEnded && lease.IsHeld && !(process.IsPaused && lease.Hold.IsOver);
+    public static bool ConsidersHeld(Process process, RedisLease lease) => !process.HasEnded && lease.IsHeld && !(process.IsPaused && lease.Entry.IsOver);
 
     public void Check()
     {
@@ -34,7 +34,7 @@ internal sealed class Holders(Run run)
             {
                 if (tenure.IsDowngrading)
                     continue;
-                if (Believes(tenure.Process, part))
+                if (ConsidersHeld(tenure.Process, part))
                     CheckAgainstRedis(tenure, part);
                 else if (WasInterruptedByShutdown(part))
                     CheckStillInRedis(tenure, part);
@@ -48,17 +48,17 @@ internal sealed class Holders(Run run)
         {
             // The first locks of AllOf have waited for the last one, and a downgrade continues an existing lease.
             var isNew = granted is { Parts.Length: 1, Attempt: { EndedAt: null, Request.Session: null } };
-            if (isNew && part.Hold.IsOver && granted.Process.ClosingSince is null)
+            if (isNew && part.Entry.IsOver && granted.Process.ClosingSince is null)
                 throw new BrokenPromiseException($"one holder: {granted.Attempt.Worker.Name} got a lease that had already ended");
-            if (Believes(granted.Process, part))
+            if (ConsidersHeld(granted.Process, part))
                 CheckOthers(granted, part);
         }
     }
 
     public void CheckWasKept(Tenure tenure)
     {
-        if (Array.Find(tenure.Parts, part => part.Hold.WasLost && part.Hold.Loss != LossCause.MaxHold) is { } lost && MustKeep(tenure))
-            throw new BrokenPromiseException($"a long job keeps its lock: {tenure.Attempt.Worker.Name} lost its lease, because {lost.Hold.Loss.Why}");
+        if (Array.Find(tenure.Parts, part => part.Entry.WasLost && part.Entry.Loss != LossCause.MaxHold) is { } lost && MustKeep(tenure))
+            throw new BrokenPromiseException($"a long job keeps its lock: {tenure.Attempt.Worker.Name} lost its lease, because {lost.Entry.Loss.Description}");
     }
 
     public void CheckRelease(Tenure tenure, bool wasHeld)
@@ -67,10 +67,10 @@ internal sealed class Holders(Run run)
             throw new BrokenPromiseException($"a long job keeps its lock: the release of {tenure.Attempt.Worker.Name} returned false");
     }
 
-    private static TimeSpan TtlOf(RedisLease lease) => (lease.Hold.Session ?? lease.Hold).Ttl;
+    private static TimeSpan GetTtl(RedisLease lease) => (lease.Entry.Session ?? lease.Entry).Ttl;
 
     // Closing a session releases its locks, even while their holders are working.
-    private static bool WasInterruptedByShutdown(RedisLease lease) => lease.Hold is { HasEnded: true, Session: null } hold && hold.Loss == LossCause.Shutdown;
+    private static bool WasInterruptedByShutdown(RedisLease lease) => lease.Entry is { HasEnded: true, Session: null } entry && entry.Loss == LossCause.Shutdown;
 
     // Reaching the memory limit must not lose a lease. Sessions are excluded because they might have been closed.
     private bool MustKeep(Tenure tenure) => Scenario.HasNoFaultBut(Fault.FullMemory) && !Scenario.StartsTooSlowly && tenure.Attempt.Request.Session is null;
@@ -86,53 +86,53 @@ internal sealed class Holders(Run run)
         if (others.Count >= permits)
             run.Referee.Releases.OnOverlap([.. others, (granted, part)], permits);
 
-        var holders = others.Where(other => Believes(other.Tenure.Process, other.Part)).Select(other => other.Part).Append(part).ToList();
+        var holders = others.Where(other => ConsidersHeld(other.Tenure.Process, other.Part)).Select(other => other.Part).Append(part).ToList();
         if (holders.Count > permits && !holders.Exists(MayHaveSecondHolder))
             throw new BrokenPromiseException($"one holder: {holders.Count} workers believe that they have {part.Name}");
     }
 
     // A hold-off doesn't protect against the deletion of a single key.
     private bool MayHaveSecondHolder(RedisLease lease) =>
-        IsNoLongerConfirmed(lease) || (IsForgotten(lease) && (Scenario.HoldOff is null || run.Now < run.History.LastEviction + TtlOf(lease)));
+        IsNoLongerConfirmed(lease) || (IsForgotten(lease) && (Scenario.HoldOff is null || run.Now < run.History.LastEviction + GetTtl(lease)));
 
     // A session confirms a lease until the lease is one TTL old. If its key is deleted later, only a reconnect or an occasional renewal detects that.
-    private bool IsNoLongerConfirmed(RedisLease lease) => lease.Hold.Session is not null && run.History.WasEvictedAfter(TtlOf(lease), lease.Hold.Id);
+    private bool IsNoLongerConfirmed(RedisLease lease) => lease.Entry.Session is not null && run.History.WasEvictedAfter(GetTtl(lease), lease.Entry.Id);
 
     // A lease that Redis has lost must end within its TTL. A replica's clock keeps running while it takes over.
-    private bool IsForgotten(RedisLease lease) => run.Now < run.History.ForgottenAt(lease.Hold) + TtlOf(lease);
+    private bool IsForgotten(RedisLease lease) => run.Now < run.History.ForgottenAt(lease.Entry) + GetTtl(lease);
 
     // Don't wait for a second holder to appear, because the network could fail now and allow one.
     private void CheckAgainstRedis(Tenure tenure, RedisLease lease)
     {
         if (!_ends.TryGetValue(lease, out var known) || known.Version != run.History.Version)
         {
-            known = (run.History.Version, EndOf(lease.Hold));
+            known = (run.History.Version, GetExpiration(lease.Entry));
             _ends[lease] = known;
         }
 
-        if (known.Ends > lease.Hold.Until || IsForgotten(lease) || IsNoLongerConfirmed(lease))
+        if (known.Ends > lease.Entry.ExpiresAt || IsForgotten(lease) || IsNoLongerConfirmed(lease))
             return;
 
         var redis = known.Ends is { } ends ? $"keeps it until {ends.TotalMilliseconds:0} ms" : "no longer has it";
         throw new BrokenPromiseException(
             $"a holder is notified first: {tenure.Attempt.Worker.Name} relies on its lease "
-            + $"until {lease.Hold.Until.TotalMilliseconds:0} ms, and Redis {redis}");
+            + $"until {lease.Entry.ExpiresAt.TotalMilliseconds:0} ms, and Redis {redis}");
     }
 
     // The holder's code might still be running, so only its release or the TTL is allowed to free the lock.
     private void CheckStillInRedis(Tenure tenure, RedisLease lease)
     {
-        if (run.Now < lease.Hold.Until && EndOf(lease.Hold) is null && !IsForgotten(lease))
+        if (run.Now < lease.Entry.ExpiresAt && GetExpiration(lease.Entry) is null && !IsForgotten(lease))
             throw new BrokenPromiseException($"a closing provider leaves its locks in Redis: {tenure.Attempt.Worker.Name} still works without its lock");
     }
 
-    private TimeSpan? EndOf(Hold hold)
+    private TimeSpan? GetExpiration(LockEntry entry)
     {
-        var own = EndOf(run, hold.Keys.Lock, hold.Id);
-        if (hold.Session is not { } session)
+        var own = GetExpiration(run, entry.Keys.Lock, entry.Id);
+        if (entry.Session is not { } session)
             return own;
 
-        var ofSession = EndOf(session);
-        return ofSession is null || ofSession < own ? ofSession : own;
+        var sessionExpiration = GetExpiration(session);
+        return sessionExpiration is null || sessionExpiration < own ? sessionExpiration : own;
     }
 }

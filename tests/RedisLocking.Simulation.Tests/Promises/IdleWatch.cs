@@ -11,12 +11,12 @@ namespace RedisLocking.Simulation.Tests.Promises;
 /// </summary>
 internal sealed class IdleWatch(Run run)
 {
-    private static readonly string Lock = Request.KeyOf(Request.Main);
+    private static readonly string Lock = Request.GetKey(Request.Main);
     private static readonly string Queue = Lock + LockKeys.QueueSuffix;
 
     private readonly TimeSpan?[] _idleSince = new TimeSpan?[run.Processes.Length];
-    private readonly HashSet<string> _passedUnnoticed = [];
-    private string[] _places = [];
+    private readonly HashSet<string> _overtakenWithoutAlert = [];
+    private string[] _queuedIds = [];
     private TimeSpan? _unusedSince;
     private int _tenures;
 
@@ -35,24 +35,24 @@ internal sealed class IdleWatch(Run run)
 
     private void CheckQueue()
     {
-        var places = run.Servers[0].Keys[Queue]?.Members ?? [];
-        NoteJoinInFront([.. places.Select(place => place.Name)]);
-        var hasRoom = places is [var head, ..] && HoldersInRedis(run.Servers[0]) is var holders
+        var queued = run.Servers[0].Keys[Queue]?.Members ?? [];
+        TrackJoinInFront([.. queued.Select(entry => entry.Name)]);
+        var hasRoom = queued is [var head, ..] && HoldersInRedis(run.Servers[0]) is var holders
             && (holders.Count < (Scenario.Permits ?? 1) || (head.Name[^1] == 'r' && holders.TrueForAll(id => id[^1] == 'r')));
 
         // After a pause, a call can time out and be retried one interval later. A keep-alive and a poll follow.
-        var longest = (2 * WaitTimes.AskEvery) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
+        var maxIdleTime = (2 * WaitTimes.PollInterval) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
 
         // An older process doesn't notify waiters when it replaces its handoff window with a shorter TTL.
-        if (Scenario.Ttl < WaitTimes.Claim && Array.Exists(run.Processes, process => process.IsOlder))
-            longest += WaitTimes.Claim - Scenario.Ttl;
+        if (Scenario.Ttl < WaitTimes.HandoffWindow && Array.Exists(run.Processes, process => process.IsOlder))
+            maxIdleTime += WaitTimes.HandoffWindow - Scenario.Ttl;
         foreach (var (index, process) in run.Processes.Index())
         {
             var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false } && !AwaitsAnnouncedEnd(process)
-                && Array.Exists(places, place => run.ProcessOf(place.Name) == process && !_passedUnnoticed.Contains(place.Name))
+                && Array.Exists(queued, entry => run.GetProcess(entry.Name) == process && !_overtakenWithoutAlert.Contains(entry.Name))
                 && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
             _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
-            if (run.Now - _idleSince[index] > longest)
+            if (run.Now - _idleSince[index] > maxIdleTime)
                 throw new BrokenPromiseException(
                     $"a dead waiter costs a claim: {process.Name} still waits, and the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
         }
@@ -61,17 +61,17 @@ internal sealed class IdleWatch(Run run)
     // A message announces the start of a handoff window or a MinHold, so a process that reads it after a pause waits for that long again.
     private bool AwaitsAnnouncedEnd(Process process) => process.Messages.Exists(message => run.Now < message.ArrivedAt + message.Text.Split(' ') switch
     {
-        ["alert", _] => WaitTimes.Claim,
+        ["alert", _] => WaitTimes.HandoffWindow,
         ["ends", var left, _] => TimeSpan.FromMilliseconds(int.Parse(left)),
         _ => TimeSpan.Zero,
     });
 
     // An older process that joins at the head of the queue sends no alert, so the previous head detects it only at its next keep-alive.
-    private void NoteJoinInFront(string[] places)
+    private void TrackJoinInFront(string[] queued)
     {
-        if (places is [var head, var passed, ..] && !_places.Contains(head) && run.ProcessOf(head).IsOlder)
-            _passedUnnoticed.Add(passed);
-        _places = places;
+        if (queued is [var head, var passed, ..] && !_queuedIds.Contains(head) && run.GetProcess(head).IsOlder)
+            _overtakenWithoutAlert.Add(passed);
+        _queuedIds = queued;
     }
 
     private void CheckRoomIsUsed()
@@ -79,7 +79,7 @@ internal sealed class IdleWatch(Run run)
         // Allow time for a release, its message, a poll, and two token requests, and the same again for a waiter that left in the meantime.
         var holders = run.Referee.OpenTenures;
         var waiters = run.Referee.OpenAttempts;
-        if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.AskEvery))
+        if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.PollInterval))
             throw new BrokenPromiseException(
                 $"room is used: {waiters.Count} workers have waited, with only {holders.Count} holders, since {_unusedSince?.TotalMilliseconds:0} ms");
 

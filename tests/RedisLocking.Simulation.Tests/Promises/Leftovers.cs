@@ -17,7 +17,7 @@ internal static class Leftovers
         foreach (var id in run.Servers.SelectMany(server => History.IdsIn(server, key: null)))
         {
             // A closing provider can't wait for an unresponsive Redis server.
-            var hasTriedAll = run.ProcessOf(id) is { HasEnded: false } || run.Scenario.HasNoFaultBut(Fault.Close);
+            var hasTriedAll = run.GetProcess(id) is { HasEnded: false } || run.Scenario.HasNoFaultBut(Fault.Close);
 
             // The lock of an expired session is considered free.
             var isOrphan = id.Split('@') is [_, var session] && run.Servers[0].Keys[$"locks:session:{session}"] is null;
@@ -45,31 +45,31 @@ internal static class Leftovers
             return isLeaseId || hasLockName ? $"'{text}'" : null;
         }
 
-        if (value is null || IsOutside(value) || !seen.Add(value))
+        if (value is null || IsExcluded(value) || !seen.Add(value))
             return null;
 
-        var found = GetChildren(value).Select(one => Find(one, seen)).FirstOrDefault(path => path is not null);
+        var found = GetChildren(value).Select(child => Find(child, seen)).FirstOrDefault(path => path is not null);
         return found is null ? null : $"{value.GetType().Name} > {found}";
     }
 
     private static IEnumerable<object?> GetChildren(object value)
     {
         if (value is not Array array)
-            return FieldsOf(value.GetType()).Select(field => field.GetValue(value));
+            return GetFields(value.GetType()).Select(field => field.GetValue(value));
         return array.GetType().GetElementType()!.IsPrimitive ? [] : array.Cast<object?>();
     }
 
     // A few batches are pooled for later calls and retain their last arguments.
-    private static bool IsOutside(object value) =>
+    private static bool IsExcluded(object value) =>
         value is ScriptBatch or RedisScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer
             || value.GetType().Assembly == typeof(Run).Assembly;
 
-    private static FieldInfo[] FieldsOf(Type type)
+    private static FieldInfo[] GetFields(Type type)
     {
         const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
         if (Fields.TryGetValue(type, out var known))
             return known;
         var own = type.GetFields(Own).Where(field => field.FieldType is { IsPrimitive: false, IsEnum: false });
-        return Fields[type] = [.. own, .. type.BaseType is { } inherited ? FieldsOf(inherited) : []];
+        return Fields[type] = [.. own, .. type.BaseType is { } inherited ? GetFields(inherited) : []];
     }
 }

@@ -15,7 +15,7 @@ internal sealed class MinHoldWatch(Run run)
     {
         // The server's clock can run 1% faster, and it counts whole milliseconds.
         foreach (var part in tenure.Parts.Where(part => part.KeepsMinHold))
-            _promises.Add(new Promise(part.Hold, part.GrantedAt + (0.99 * part.MinHold!.Value) - TimeSpan.FromMilliseconds(2), part.Hold.Until));
+            _promises.Add(new Promise(part.Entry, part.GrantedAt + (0.99 * part.MinHold!.Value) - TimeSpan.FromMilliseconds(2), part.Entry.ExpiresAt));
     }
 
     public void Check()
@@ -32,7 +32,7 @@ internal sealed class MinHoldWatch(Run run)
             return true;
 
         var servers = run.Servers.Count(server => server.Keys[promise.Hold.Keys.Lock]?.Holders.Any(holder => holder.Id == id || holder.Id == released) == true);
-        promise.HasArrived |= Holders.EndOf(run, promise.Hold.Keys.Lock, released) is not null;
+        promise.HasArrived |= Holders.GetExpiration(run, promise.Hold.Keys.Lock, released) is not null;
         if (servers > run.Servers.Length / 2)
             return false;
         if (!promise.HasArrived && run.Now >= promise.TtlEnds)
@@ -40,7 +40,7 @@ internal sealed class MinHoldWatch(Run run)
         throw new BrokenPromiseException($"a released lock stays taken: {id} is gone, and its MinHold lasts until {promise.Ends.TotalMilliseconds:0} ms");
     }
 
-    private sealed record Promise(Hold Hold, TimeSpan Ends, TimeSpan TtlEnds)
+    private sealed record Promise(LockEntry Hold, TimeSpan Ends, TimeSpan TtlEnds)
     {
         public bool HasArrived { get; set; }
     }

@@ -17,7 +17,7 @@ internal sealed class Referee(Run run)
     private readonly IdleWatch _idle = new(run);
     private readonly MinHoldWatch _minHolds = new(run);
 
-    public KeptAnswers Answers { get; } = new(run);
+    public StoredResponses Responses { get; } = new(run);
 
     public Releases Releases { get; } = new(run);
 
@@ -43,13 +43,13 @@ internal sealed class Referee(Run run)
     public Attempt OnRequested(Worker worker, Request request, CancellationToken cancellation)
     {
         run.Trace?.Invoke($"{worker.Name} requests {request}");
-        var attempt = new Attempt(worker, request, run.Now, cancellation) { TokensBefore = Array.ConvertAll(request.Names, _tokens.LastOf) };
+        var attempt = new Attempt(worker, request, run.Now, cancellation) { TokensBefore = Array.ConvertAll(request.Names, _tokens.GetLastToken) };
         Attempts.Add(attempt);
         OpenAttempts.Add(attempt);
         return attempt;
     }
 
-    public Tenure? OnAnswered(Attempt attempt, ILockLease? lease)
+    public Tenure? OnResult(Attempt attempt, ILockLease? lease)
     {
         if (lease is null)
         {
@@ -111,7 +111,7 @@ internal sealed class Referee(Run run)
         _turns.OnGranted(tenure);
         return tenure;
 
-        static string Describe(RedisLease part) => $"{part.Hold.Id}, with token {part.FencingToken}";
+        static string Describe(RedisLease part) => $"{part.Entry.Id}, with token {part.FencingToken}";
     }
 
     private void End(Tenure tenure)

@@ -45,13 +45,13 @@ internal sealed class Releases(Run run)
 
     // A release that passes the lock within the process relies on a confirmation that is up to LocalPassBudget old.
     private bool WasReleasedWithinBudgetOfLoss(Tenure tenure, RedisLease part) =>
-        run.History.ForgottenAt(part.Hold) is { } lostAt && tenure.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
+        run.History.ForgottenAt(part.Entry) is { } lostAt && tenure.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
 
     // The holder is notified of a second handoff only by that handoff's message.
     private bool MayBeGrantedAgainUnaware(Tenure tenure, RedisLease part) =>
-        run.History.WasQueuedAgain(part.Hold.Id) && !tenure.Process.Messages.Exists(message =>
+        run.History.WasQueuedAgain(part.Entry.Id) && !tenure.Process.Messages.Exists(message =>
             message.ArrivedAt < tenure.ReleasedAt && message.Text.Split(' ') is ["v1", var token, _, var id, _]
-            && id == part.Hold.Id && long.Parse(token) > part.Hold.Tokens.First);
+            && id == part.Entry.Id && long.Parse(token) > part.Entry.Tokens.First);
 
     /// <summary>Represents overlapping leases, of which at most <paramref name="maxSuccesses"/> are allowed to return true from their release.</summary>
     private sealed class Overlap(List<(Tenure Tenure, RedisLease Part)> holders, int maxSuccesses)

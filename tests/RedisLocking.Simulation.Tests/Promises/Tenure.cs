@@ -4,7 +4,7 @@ using RedisLocking.Simulation.Tests.World;
 namespace RedisLocking.Simulation.Tests.Promises;
 
 /// <summary>Represents the period from a worker's acquisition of a lock to its release.</summary>
-internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, TimeSpan began)
+internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, TimeSpan startedAt)
 {
     public Attempt Attempt => attempt;
 
@@ -14,7 +14,7 @@ internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, Time
 
     public RedisLease[] Parts { get; } = lease is RedisLease single ? [single] : [.. lease.Parts.Cast<RedisLease>()];
 
-    public TimeSpan Began => began;
+    public TimeSpan StartedAt => startedAt;
 
     public bool Reads => reads;
 

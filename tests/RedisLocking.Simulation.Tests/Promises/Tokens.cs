@@ -8,22 +8,22 @@ namespace RedisLocking.Simulation.Tests.Promises;
 internal sealed class Tokens(Run run)
 {
     // In microseconds: the lead that Scripting/token.lua allows, plus one for each lock in a call.
-    private const long LongestLead = 2500 + 64;
+    private const long MaxLead = 2500 + 64;
 
-    private readonly HashSet<(string Name, long Token)> _given = [];
-    private readonly Dictionary<string, (long OfAll, long OfWriters)> _last = [];
+    private readonly HashSet<(string Name, long Token)> _issued = [];
+    private readonly Dictionary<string, (long Overall, long Exclusive)> _last = [];
     private readonly bool _isNearClock = !run.Scenario.IsQuorum && Lead(run.Servers[0]) < 0;
     private int _version;
 
     /// <summary>Returns the greatest token that any worker has received for the lock.</summary>
-    public long LastOf(string name) => _last.GetValueOrDefault(name).OfAll;
+    public long GetLastToken(string name) => _last.GetValueOrDefault(name).Overall;
 
     public void Check()
     {
         if (!_isNearClock || _version == run.History.Version)
             return;
         _version = run.History.Version;
-        if (Lead(run.Servers[0]) is var lead and > LongestLead)
+        if (Lead(run.Servers[0]) is var lead and > MaxLead)
             throw new BrokenPromiseException($"tokens follow the clock: the counter is {lead} microseconds ahead");
     }
 
@@ -34,30 +34,30 @@ internal sealed class Tokens(Run run)
             var name = part.Name.Value;
             var token = part.FencingToken.Value;
             var shares = tenure.Shares(part);
-            var (ofAll, ofWriters) = _last.GetValueOrDefault(name);
-            if (!_given.Add((name, token)))
+            var (lastOverall, lastExclusive) = _last.GetValueOrDefault(name);
+            if (!_issued.Add((name, token)))
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");
 
             // Overlapping acquisitions by readers or of a semaphore have no defined order.
-            var least = ofAll;
+            var minToken = lastOverall;
             if (name == Request.Main && run.Scenario.Permits > 1)
-                least = before;
+                minToken = before;
             else if (shares)
-                least = Math.Max(before, ofWriters);
+                minToken = Math.Max(before, lastExclusive);
 
-            if (token < least && !MayBeUnawareOfLoss(part.Hold) && !part.Hold.IsOver)
-                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {least}");
-            _last[name] = (Math.Max(ofAll, token), shares ? ofWriters : Math.Max(ofWriters, token));
+            if (token < minToken && !MayBeUnawareOfLoss(part.Entry) && !part.Entry.IsOver)
+                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {minToken}");
+            _last[name] = (Math.Max(lastOverall, token), shares ? lastExclusive : Math.Max(lastExclusive, token));
         }
     }
 
     // Redis can lose a lock while the reply that grants it is in flight. After a loss, the lock can also pass to another lease, but only within the budget.
-    private bool MayBeUnawareOfLoss(Hold hold)
+    private bool MayBeUnawareOfLoss(LockEntry entry)
     {
-        if (run.History.ForgottenAt(hold) is not { } lostAt)
+        if (run.History.ForgottenAt(entry) is not { } lostAt)
             return false;
 
-        var previous = run.Referee.Tenures.FindLast(tenure => tenure.ReleasedAt is not null && tenure.Parts.Any(part => part.Hold == hold));
+        var previous = run.Referee.Tenures.FindLast(tenure => tenure.ReleasedAt is not null && tenure.Parts.Any(part => part.Entry == entry));
         return previous is null || previous.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
     }
 

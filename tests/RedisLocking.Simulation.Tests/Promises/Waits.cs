@@ -13,7 +13,7 @@ internal sealed class Waits(Run run)
 
     private readonly List<Tenure> _releasing = [];
     private readonly List<(Attempt Earlier, Attempt Later)> _overtaken = [];
-    private readonly TimeSpan _call = run.Scenario.OperationDeadline + Slack;
+    private readonly TimeSpan _maxCallTime = run.Scenario.OperationDeadline + Slack;
 
     public void OnReleasing(Tenure tenure) => _releasing.Add(tenure);
 
@@ -38,12 +38,12 @@ internal sealed class Waits(Run run)
         _releasing.RemoveAll(static tenure => tenure.EndedAt is not null || tenure.Process.HasEnded);
         foreach (var tenure in _releasing)
         {
-            if (tenure.Process.RunningTime > tenure.ReleasedAfter + (2 * _call))
+            if (tenure.Process.RunningTime > tenure.ReleasedAfter + (2 * _maxCallTime))
                 throw new BrokenPromiseException($"every wait ends: the release of {tenure.Attempt.Worker.Name} has no result");
         }
 
         // Allow time for the releases, one second for the sweeps, and time to unsubscribe.
-        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + (2 * _call) + TimeSpan.FromSeconds(1))
+        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + (2 * _maxCallTime) + TimeSpan.FromSeconds(1))
             throw new BrokenPromiseException($"every wait ends: {closing.Name} still closes its provider");
     }
 
@@ -83,7 +83,7 @@ internal sealed class Waits(Run run)
 
         // A wait that expires during a call gets that call's result. The longest chain is an extension, a release, and an attempt. During an outage,
         // a caller without a wait gets the result of the next poll.
-        var grace = ((isSimple && !mayAwaitCleanUp ? 3 : 7) * _call) + WaitTimes.AskEvery;
+        var grace = ((isSimple && !mayAwaitCleanUp ? 3 : 7) * _maxCallTime) + WaitTimes.PollInterval;
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
             throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
     }

@@ -27,4 +27,4 @@ internal readonly record struct Member(string Name, double Score) : IComparable<
 internal sealed record Status(string Text);
 
 /// <summary>Represents an error reply.</summary>
-internal sealed record Refusal(string Text);
+internal sealed record ErrorReply(string Text);

@@ -96,7 +96,7 @@ internal sealed class Interpreter : IDisposable
             case Status status:
                 PushField("ok", status.Text);
                 break;
-            case Refusal refusal:
+            case ErrorReply refusal:
                 PushField("err", refusal.Text);
                 break;
             default:
@@ -129,7 +129,7 @@ internal sealed class Interpreter : IDisposable
     {
         _lua.GetField(-1, "err");
         if (Pop() is string error)
-            return new Refusal(error);
+            return new ErrorReply(error);
         var replies = new object?[_lua.RawLen(-1)];
         for (var index = 0; index < replies.Length; index++)
         {

@@ -24,7 +24,7 @@ internal sealed partial class Keyspace
         first = Math.Max(first, 0);
         return Listed(members.Skip(first).Take(last - first + 1), withScores: words.Length > 3);
 
-        int Rank(string word) => (int)Whole(word) is var rank && rank < 0 ? members.Length + rank : rank;
+        int Rank(string word) => (int)ParseInt64(word) is var rank && rank < 0 ? members.Length + rank : rank;
     }
 
     private object? OnSet(string command, string[] words)

@@ -4,14 +4,14 @@ namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>
 /// Simulates the keys of a server and the commands that the lock scripts call. A reply is null, a <see cref="long"/>, a string, an array of replies,
-/// a <see cref="Status"/>, or a <see cref="Refusal"/>. <see cref="StoreTests"/> compares this class with Redis.
+/// a <see cref="Status"/>, or a <see cref="ErrorReply"/>. <see cref="StoreTests"/> compares this class with Redis.
 /// </summary>
 internal sealed partial class Keyspace(IHost host)
 {
     private static readonly Status Ok = new("OK");
-    private static readonly Refusal WrongType = new("WRONGTYPE Operation against a key holding the wrong kind of value");
-    private static readonly Refusal OutOfMemory = new("OOM command not allowed when used memory > 'maxmemory'.");
-    private static readonly Refusal NoReplicas = new("NOREPLICAS Not enough good replicas to write.");
+    private static readonly ErrorReply WrongType = new("WRONGTYPE Operation against a key holding the wrong kind of value");
+    private static readonly ErrorReply OutOfMemory = new("OOM command not allowed when used memory > 'maxmemory'.");
+    private static readonly ErrorReply NoReplicas = new("NOREPLICAS Not enough good replicas to write.");
 
     private Dictionary<string, Entry> _keys = [];
     private bool _hasWritten;
@@ -65,7 +65,7 @@ internal sealed partial class Keyspace(IHost host)
         return command[0] == 'Z' ? OnSet(command, words) : Write(command, words);
     }
 
-    private static long Whole(string word) => long.Parse(word, CultureInfo.InvariantCulture);
+    private static long ParseInt64(string word) => long.Parse(word, CultureInfo.InvariantCulture);
 
     private static Entry WithFields(Entry hash, string[] pairs) =>
         hash with { Fields = hash.Fields.SetItems(pairs.Chunk(2).Select(pair => KeyValuePair.Create(pair[0], pair[1]))) };
@@ -90,11 +90,11 @@ internal sealed partial class Keyspace(IHost host)
         ("DEL", _) => (long)words.Count(Delete),
         ("DELIFEQ", var entry) => entry?.Text == words[1] && Delete(words[0]) ? 1L : 0L,
         ("SET", not null) when words.AsSpan(2).Contains("NX") => null,
-        ("SET", _) => Put(words[0], new Entry(words[1], [], words is [_, _, .., "PX", var ttl] ? Now + Whole(ttl) : Entry.Never), Ok),
+        ("SET", _) => Put(words[0], new Entry(words[1], [], words is [_, _, .., "PX", var ttl] ? Now + ParseInt64(ttl) : Entry.Never), Ok),
         ("APPEND", { Text: { } text } entry) => Put(words[0], entry with { Text = text + words[1] }, (long)text.Length + words[1].Length),
         ("HMSET", var entry) => Put(words[0], WithFields(entry ?? new Entry(null, [], Entry.Never), words[1..]), Ok),
         ("PEXPIRE", null) => 0L,
-        ("PEXPIRE", var entry) => Put(words[0], Whole(words[1]) > 0 ? entry with { Ends = Now + Whole(words[1]) } : null, 1L),
+        ("PEXPIRE", var entry) => Put(words[0], ParseInt64(words[1]) > 0 ? entry with { Ends = Now + ParseInt64(words[1]) } : null, 1L),
         _ => throw new NotSupportedException($"The simulated Redis does not support {command} {string.Join(' ', words)}."),
     };
 

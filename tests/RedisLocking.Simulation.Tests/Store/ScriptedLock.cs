@@ -15,7 +15,7 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     /// <summary>The unit of time, in milliseconds.</summary>
     public const long Unit = 1_000_000;
 
-    private const long Claim = 2 * Unit;
+    private const long HandoffWindow = 2 * Unit;
     private const long QueueTtl = 9 * Unit;
 
     private readonly string _lock = prefix + ":{order}";
@@ -28,19 +28,19 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     public Task BeginAsync() => CommandAsync("SET", _counter, 8_000_000_000_000_000);
 
     /// <summary>Makes a call and returns its reply with rounded times.</summary>
-    public async Task<object?> CallAsync(string call, string id, long ttl, bool either) => call switch
+    public async Task<object?> CallAsync(string call, string id, long ttl, bool useVariant) => call switch
     {
-        "acquire" when scripts.AcquireArguments == 2 => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
+        "acquire" when scripts.AcquireArgumentCount == 2 => Rounded(AcquireReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
         "acquire" =>
-            Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, Claim, Channels, 0, QueueTtl, either ? id : id + "?"))),
-        "join" or "ask" => Rounded(AskReply.From(await OnLockAsync(scripts.Ask, id, ttl, 2, GetJoinMode(call, either), Claim, Channels, QueueTtl, 0))),
-        "stay" => Rounded(StayReply.From(await BatchAsync(scripts.Stay, [_counter, _lock, _queue], Channels, QueueTtl, either ? id + "!" : id))),
+            Rounded(AcquireReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, HandoffWindow, Channels, 0, QueueTtl, useVariant ? id : id + "?"))),
+        "join" or "ask" => Rounded(AcquireReply.From(await OnLockAsync(scripts.Poll, id, ttl, 2, GetJoinMode(call, useVariant), HandoffWindow, Channels, QueueTtl, 0))),
+        "stay" => Rounded(KeepAliveReply.From(await BatchAsync(scripts.KeepAlive, [_counter, _lock, _queue], Channels, QueueTtl, useVariant ? id + "!" : id))),
         "renew" => await BatchAsync(scripts.Renew, [_lock], ttl, id),
         "extend" => ExtendReply.From(await OnLockAsync(scripts.Extend, id, ttl, 2)),
-        "release" => await BatchAsync(scripts.Release, [_counter, _lock, _queue], Claim, Channels, id),
-        "leave" => (long)await OnLockAsync(scripts.Leave, id, Claim, Channels),
-        "leave at" => (long)await OnLockAsync(scripts.LeaveAt, id, Claim, Channels, LeaseIdText.Released(id), either ? 0 : ttl, 0),
-        "evict" => (long)await CommandAsync("DEL", either ? _queue : _lock),
+        "release" => await BatchAsync(scripts.Release, [_counter, _lock, _queue], HandoffWindow, Channels, id),
+        "leave" => (long)await OnLockAsync(scripts.Leave, id, HandoffWindow, Channels),
+        "leave at" => (long)await OnLockAsync(scripts.ReleaseWithMinHold, id, HandoffWindow, Channels, LeaseIdText.Released(id), useVariant ? 0 : ttl, 0),
+        "evict" => (long)await CommandAsync("DEL", useVariant ? _queue : _lock),
         _ => await PassAsync(ttl),
     };
 
@@ -55,23 +55,23 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     }
 
     /// <summary>Returns the queue entries, each followed by its score.</summary>
-    public async Task<string[]> PlacesAsync() => (string[])(await CommandAsync("ZRANGE", _queue, 0, -1, "WITHSCORES"))!;
+    public async Task<string[]> QueueEntriesAsync() => (string[])(await CommandAsync("ZRANGE", _queue, 0, -1, "WITHSCORES"))!;
 
     public async Task<long> LastTokenAsync() => (long)await CommandAsync("GET", _counter);
 
-    private static int GetJoinMode(string call, bool either)
+    private static int GetJoinMode(string call, bool useVariant)
     {
         if (call == "ask")
             return 0;
-        return either ? 2 : 1;
+        return useVariant ? 2 : 1;
     }
 
     private static long Units(long milliseconds) => (long)Math.Ceiling(milliseconds / (double)Unit);
 
-    private static AskReply Rounded(AskReply reply) => reply.Result == AskResult.Granted ? reply : reply with { Number = Units(reply.Number) };
+    private static AcquireReply Rounded(AcquireReply reply) => reply.Status == AcquireStatus.Granted ? reply : reply with { Number = Units(reply.Number) };
 
-    private static StayReply? Rounded(StayReply? reply) =>
-        reply is { } stays ? stays with { HolderLeft = TimeSpan.FromMilliseconds(Units((long)stays.HolderLeft.TotalMilliseconds)) } : null;
+    private static KeepAliveReply? Rounded(KeepAliveReply? reply) =>
+        reply is { } stays ? stays with { HolderTtl = TimeSpan.FromMilliseconds(Units((long)stays.HolderTtl.TotalMilliseconds)) } : null;
 
     private static string[] Words(object[] values) => Array.ConvertAll(values, value => $"{value}");
 

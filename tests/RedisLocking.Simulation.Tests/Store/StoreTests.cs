@@ -18,7 +18,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
     [InlineData("s1")]
     [InlineData("s2")]
     [InlineData("r r w")]
-    public async Task The_simulated_store_does_what_Redis_does(string suffixes)
+    public async Task Simulated_store_behaves_like_Redis(string suffixes)
     {
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString + ",asyncTimeout=30000,connectTimeout=30000");
         using var lua = new Interpreter();
@@ -87,9 +87,9 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         {
             var call = _dice.OneOf<string>(Calls);
             var ttl = _dice.Between(1, 6) * ScriptedLock.Unit;
-            var either = _dice.Chance(0.3);
+            var useVariant = _dice.Chance(0.3);
             var id = call is "acquire" or "join" ? NewId() : await KnownIdAsync();
-            _trace.Add($"{call} {id}, TTL {ttl}, {either}");
+            _trace.Add($"{call} {id}, TTL {ttl}, {useVariant}");
             var trace = string.Join('\n', _trace);
             if (call == "listen")
             {
@@ -98,11 +98,11 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
                 return;
             }
 
-            (await _simulated.CallAsync(call, id, ttl, either)).ShouldBe(await _real.CallAsync(call, id, ttl, either), trace);
+            (await _simulated.CallAsync(call, id, ttl, useVariant)).ShouldBe(await _real.CallAsync(call, id, ttl, useVariant), trace);
             _published.ShouldBe(await MessagesAsync(), trace);
             _published.Clear();
             (await _simulated.HoldersAsync()).ShouldBe(await _real.HoldersAsync(), trace);
-            (await _simulated.PlacesAsync()).ShouldBe(await _real.PlacesAsync(), trace);
+            (await _simulated.QueueEntriesAsync()).ShouldBe(await _real.QueueEntriesAsync(), trace);
             (await _simulated.LastTokenAsync()).ShouldBe(await _real.LastTokenAsync(), trace);
         }
 
@@ -125,9 +125,9 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         private async Task<string> KnownIdAsync()
         {
             var holders = await _simulated.HoldersAsync();
-            var places = await _simulated.PlacesAsync();
+            var queued = await _simulated.QueueEntriesAsync();
             return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)),
-                .. places.Chunk(2).Take(4).Select(place => place[0]), .. _ids.TakeLast(2)]);
+                .. queued.Chunk(2).Take(4).Select(entry => entry[0]), .. _ids.TakeLast(2)]);
         }
     }
 }

@@ -43,10 +43,10 @@ internal sealed class Client
 
     private static string[] Words<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
 
-    private static RedisScript? ScriptOf(byte[] hash) => RedisScript.Find(Convert.ToHexStringLower(hash));
+    private static RedisScript? FindScript(byte[] hash) => RedisScript.Find(Convert.ToHexStringLower(hash));
 
     [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
-    private static byte[] HashOf(string script) => SHA1.HashData(Encoding.UTF8.GetBytes(script));
+    private static byte[] GetHash(string script) => SHA1.HashData(Encoding.UTF8.GetBytes(script));
 
     private T Create<T>()
     {
@@ -59,7 +59,7 @@ internal sealed class Client
     {
         ("GetDatabase", _) => _database,
         ("ScriptEvaluateAsync", [byte[] hash, RedisKey[] keys, RedisValue[] values, _]) =>
-            _connection.SendAsync(new Call(ScriptOf(hash), Words(keys), Words(values), HasText: false)),
+            _connection.SendAsync(new Call(FindScript(hash), Words(keys), Words(values), HasText: false)),
         ("ExecuteAsync", [string command, ICollection<object> words, _]) => ExecuteAsync(command, Words(words.ToArray())),
         ("GetSubscriber", _) => _subscriber,
         ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) =>
@@ -88,7 +88,7 @@ internal sealed class Client
             return Task.FromResult(ToResult(new object?[] { null, _hasNativeDelete ? "DELIFEQ" : null }));
         if (command == "DELIFEQ" && words[1].Length > 0)
             return _connection.SendAsync(new Call(Script: null, words[..1], words[1..], HasText: false));
-        if (command != "EVAL" || ScriptOf(Hashes.GetValue(words[0], HashOf)) is not { Operation: not "denied" } script)
+        if (command != "EVAL" || FindScript(Hashes.GetValue(words[0], GetHash)) is not { Operation: not "denied" } script)
             return Task.FromResult(ToResult(0L));
         var firstArgument = 2 + int.Parse(words[1]);
         return _connection.SendAsync(new Call(script, words[2..firstArgument], words[firstArgument..], HasText: true));

@@ -9,7 +9,7 @@ namespace RedisLocking.Simulation.Tests.World;
 internal sealed class Connection(Run run, Process process, Server server)
 {
     /// <summary>The maximum delay of a late packet.</summary>
-    public static readonly TimeSpan Latest = TimeSpan.FromSeconds(8);
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(8);
 
     private readonly Dictionary<string, Action<string>> _subscribers = [];
     private readonly HashSet<string> _subscribed = [];
@@ -43,8 +43,8 @@ internal sealed class Connection(Run run, Process process, Server server)
         // Messages use a separate connection. A late message is most harmful if it crosses the release of the lock that it hands off.
         if (Scenario.Has(Fault.LateMessage) && !Scenario.IsHealed && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
-        else if (Way(keepsOrder: false, ref _lastToProcess) is { } way)
-            process.After(way, Deliver);
+        else if (NextTransitTime(keepsOrder: false, ref _lastToProcess) is { } transitTime)
+            process.After(transitTime, Deliver);
 
         void Deliver()
         {
@@ -65,24 +65,24 @@ internal sealed class Connection(Run run, Process process, Server server)
     /// <summary>Sends a call. The returned task never completes if the call or its reply is lost.</summary>
     public Task<RedisResult> SendAsync(Call call)
     {
-        var answer = new TaskCompletionSource<RedisResult>();
+        var completion = new TaskCompletionSource<RedisResult>();
         var sentAt = run.Now;
         if (process.HasEnded)
-            return answer.Task;
+            return completion.Task;
         run.Trace?.Invoke($"{process.Name} sends {call}");
         if (Scenario.Happens(Fault.Refused))
         {
             Fail(ConnectionError(ConnectionFailureType.UnableToResolvePhysicalConnection, "it was not sent"));
-            return answer.Task;
+            return completion.Task;
         }
 
         ToServer(RunCall);
         if (call.MayRepeat && Scenario.Happens(Fault.Repeated))
-            run.Timeline.After(LateWay(), () => WhenUp(RunCall));
+            run.Timeline.After(NextLateTransitTime(), () => WhenUp(RunCall));
         if (Scenario.Happens(Fault.Cut))
             process.After(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), Cut);
         if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
-            process.After(TimeSpan.Zero, () => process.Pause(LateWay()));
+            process.After(TimeSpan.Zero, () => process.Pause(NextLateTransitTime()));
 
         // A token request is often in flight while a lock entry has no lease.
         if (call.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
@@ -93,7 +93,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             process.After(TimeSpan.Zero, held);
         }
 
-        return answer.Task;
+        return completion.Task;
 
         void RunCall()
         {
@@ -103,43 +103,43 @@ internal sealed class Connection(Run run, Process process, Server server)
             run.History.OnCall(server, call);
             if (Scenario.LosesPermits && call.Script?.Operation is "acquire" or "ask" && Scenario.Happens(Fault.Failover))
                 server.FailOverAfter(run.Dice.UpTo(8 * Scenario.Latency));
-            if (Way(Scenario.KeepsOrder, ref _lastToProcess) is { } way)
-                process.After(way, () => Answer(reply, ranAt));
+            if (NextTransitTime(Scenario.KeepsOrder, ref _lastToProcess) is { } transitTime)
+                process.After(transitTime, () => DeliverReply(reply, ranAt));
         }
 
-        void Answer(object? reply, TimeSpan ranAt)
+        void DeliverReply(object? reply, TimeSpan ranAt)
         {
-            if (reply is Refusal refusal)
+            if (reply is ErrorReply refusal)
             {
                 Fail(new RedisServerException(default, CommandFlags.None, refusal.Text));
             }
-            else if (!answer.Task.IsCompleted)
+            else if (!completion.Task.IsCompleted)
             {
                 run.Trace?.Invoke($"{process.Name} gets the reply of {server.Name} to {call}");
                 process.CompletedCalls.Add(new CompletedCall(call, sentAt, ranAt, run.Now));
-                answer.SetResult(Client.ToResult(reply));
+                completion.SetResult(Client.ToResult(reply));
             }
         }
 
         // When the client is closed, it fails its calls with socket exceptions.
         void Cut()
         {
-            const string Why = "the connection broke";
-            if (!answer.Task.IsCompleted)
+            const string Reason = "the connection broke";
+            if (!completion.Task.IsCompleted)
                 Reconnect();
-            Fail(run.Dice.Chance(0.2) ? new IOException(Why) : ConnectionError(ConnectionFailureType.SocketFailure, Why));
+            Fail(run.Dice.Chance(0.2) ? new IOException(Reason) : ConnectionError(ConnectionFailureType.SocketFailure, Reason));
         }
 
         void Fail(Exception error)
         {
-            if (answer.Task.IsCompleted)
+            if (completion.Task.IsCompleted)
                 return;
             run.Trace?.Invoke($"{process.Name} gives up {call}: {error.Message}");
-            answer.SetException(error);
+            completion.SetException(error);
         }
     }
 
-    private static RedisConnectionException ConnectionError(ConnectionFailureType type, string why) => new(type, CommandFlags.None, why);
+    private static RedisConnectionException ConnectionError(ConnectionFailureType type, string reason) => new(type, CommandFlags.None, reason);
 
     private static string Describe(object? reply) => reply switch
     {
@@ -154,8 +154,8 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     private void ToServer(Action onArrival)
     {
-        if (Way(Scenario.KeepsOrder, ref _lastToServer) is { } way)
-            run.Timeline.After(way, () => WhenUp(onArrival));
+        if (NextTransitTime(Scenario.KeepsOrder, ref _lastToServer) is { } transitTime)
+            run.Timeline.After(transitTime, () => WhenUp(onArrival));
     }
 
     private void WhenUp(Action action)
@@ -167,18 +167,18 @@ internal sealed class Connection(Run run, Process process, Server server)
     }
 
     /// <summary>Returns the transit time of a packet, or null if the packet is lost.</summary>
-    private TimeSpan? Way(bool keepsOrder, ref TimeSpan lastArrival)
+    private TimeSpan? NextTransitTime(bool keepsOrder, ref TimeSpan lastArrival)
     {
         if ((run.Now < _outageUntil && !Scenario.IsHealed) || Scenario.Happens(Fault.Lost))
             return null;
         if (Scenario.Happens(Fault.Late))
-            return LateWay();
-        var way = run.Dice.UpTo(Scenario.Latency);
+            return NextLateTransitTime();
+        var transitTime = run.Dice.UpTo(Scenario.Latency);
         if (!keepsOrder)
-            return way;
-        lastArrival = run.Now + way > lastArrival ? run.Now + way : lastArrival;
+            return transitTime;
+        lastArrival = run.Now + transitTime > lastArrival ? run.Now + transitTime : lastArrival;
         return lastArrival - run.Now;
     }
 
-    private TimeSpan LateWay() => run.Dice.Scale(Scenario.Latency, Latest);
+    private TimeSpan NextLateTransitTime() => run.Dice.Scale(Scenario.Latency, MaxDelay);
 }

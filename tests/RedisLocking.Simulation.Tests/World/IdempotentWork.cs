@@ -9,14 +9,14 @@ internal sealed class IdempotentWork(Run run, Process process)
 {
     // Multiple records share the lock. With a single record, every request after the first response would be a replay.
     private readonly RecordToBegin _record = new($"request{run.Dice.Between(1, 4)}", "content"u8.ToArray(), TimeSpan.FromDays(1));
-    private readonly IAnswerStore _answers = ((RedisLockProvider)process.Locks).Answers;
+    private readonly IAnswerStore _responseStore = ((RedisLockProvider)process.Locks).Answers;
     private AnswerRecord? _begun;
 
     public async ValueTask<ILockLease?> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (process.IsOlder)
             return await mutex.TryAcquireAsync(wait, cancellationToken);
-        var (lease, records) = await ((IAnswersBesideLocks)_answers).TryAcquireAsync(mutex, [_record], wait, cancellationToken);
+        var (lease, records) = await ((ILockingResponseStore)_responseStore).TryAcquireAsync(mutex, [_record], wait, cancellationToken);
         _begun = records?[0];
         return lease;
     }
@@ -24,15 +24,15 @@ internal sealed class IdempotentWork(Run run, Process process)
     public async Task RunAsync(Tenure tenure, Func<Task> work)
     {
         var token = tenure.Lease.FencingToken;
-        var record = _begun ?? await _answers.BeginAsync(_record.Name, token, _record.Request, _record.KeepFor);
-        var answer = record.Answer is { } stored ? Encoding.ASCII.GetString(stored.Span) : null;
-        if (answer is null && record.Token == token)
+        var record = _begun ?? await _responseStore.BeginAsync(_record.Name, token, _record.Request, _record.KeepFor);
+        var response = record.Answer is { } stored ? Encoding.ASCII.GetString(stored.Span) : null;
+        if (response is null && record.Token == token)
         {
             await work();
-            if (await _answers.KeepAsync(new(_record.Name, token, _record.Request, Encoding.ASCII.GetBytes($"{token}"), _record.KeepFor)))
-                answer = $"{token}";
+            if (await _responseStore.KeepAsync(new(_record.Name, token, _record.Request, Encoding.ASCII.GetBytes($"{token}"), _record.KeepFor)))
+                response = $"{token}";
         }
 
-        run.Referee.Answers.OnEnded(tenure, _record.Name, answer);
+        run.Referee.Responses.OnEnded(tenure, _record.Name, response);
     }
 }

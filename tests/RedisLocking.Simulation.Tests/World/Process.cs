@@ -98,7 +98,7 @@ internal sealed class Process
     /// <summary>Returns the session that the workers share, and opens a new one if there is none or it's no longer valid.</summary>
     public Task<ILockSession> SessionAsync()
     {
-        if (_session is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Hold.IsOver: true } })
+        if (_session is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Entry.IsOver: true } })
         {
             CloseSession();
             _session = Locks.OpenSessionAsync(_run.Scenario.Ttl).AsTask();

@@ -16,7 +16,7 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
         return timer;
     }
 
-    private sealed class OneShotTimer(Process process, Action ring) : ITimer
+    private sealed class OneShotTimer(Process process, Action fire) : ITimer
     {
         private int _changes;
 
@@ -24,7 +24,7 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
         {
             var change = ++_changes;
             if (dueTime != Timeout.InfiniteTimeSpan)
-                process.After(dueTime, () => RingUnlessChanged(change));
+                process.After(dueTime, () => FireUnlessChanged(change));
             return true;
         }
 
@@ -36,10 +36,10 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
             return ValueTask.CompletedTask;
         }
 
-        private void RingUnlessChanged(int change)
+        private void FireUnlessChanged(int change)
         {
             if (change == _changes)
-                ring();
+                fire();
         }
     }
 }

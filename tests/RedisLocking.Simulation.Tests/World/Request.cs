@@ -19,7 +19,7 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
     /// <summary>Gets the read lease that the request upgrades, if any.</summary>
     public ILockLease? Upgraded { get; init; }
 
-    public static string KeyOf(string name) => $"locks:{{{name}}}";
+    public static string GetKey(string name) => $"locks:{{{name}}}";
 
     public ValueTask<ILockLease?> SendAsync(ILockProvider locks, Scenario scenario, CancellationToken cancellationToken)
     {

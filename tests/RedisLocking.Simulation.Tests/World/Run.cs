@@ -17,13 +17,13 @@ internal sealed class Run
     private static readonly TimeSpan WorkEnds = TimeSpan.FromMinutes(10);
 
     // Allows for a late packet, up to 5 s until the next sweep, and one more sweep that might have been lost.
-    private static readonly TimeSpan Settling = Connection.Latest + TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan Settling = Connection.MaxDelay + TimeSpan.FromSeconds(8);
 
     // Longer than the period during which an ID is swept.
     private static readonly TimeSpan Sweeping = TimeSpan.FromMinutes(3);
 
     // Many times more steps than a run needs.
-    private const int MostSteps = 300_000;
+    private const int MaxSteps = 300_000;
 
     private static Exception? _unexpected;
 
@@ -45,7 +45,7 @@ internal sealed class Run
         History = new History(this);
         Servers = [.. Enumerable.Range(1, Scenario.IsQuorum ? 3 : 1).Select(number => new Server(this, number))];
         Processes = [.. "ABC".Take(Scenario.StallsHandOffs ? 3 : Dice.Between(2, 3)).Select(name => new Process(this, name))];
-        Workers = [.. Processes.SelectMany(process => Enumerable.Range(1, WorkersOf(process)).Select(number => new Worker(this, process, number)))];
+        Workers = [.. Processes.SelectMany(process => Enumerable.Range(1, ChooseWorkerCount(process)).Select(number => new Worker(this, process, number)))];
         Referee = new Referee(this);
     }
 
@@ -70,7 +70,7 @@ internal sealed class Run
     /// <inheritdoc cref="Timeline.Trace"/>
     public Action<string>? Trace => Timeline.Trace;
 
-    public Process ProcessOf(string leaseId) => Processes[leaseId["v1/".Length] - 'A'];
+    public Process GetProcess(string leaseId) => Processes[leaseId["v1/".Length] - 'A'];
 
     /// <summary>Runs the seed and returns a description of the broken promise or engine exception, or null if the run passed.</summary>
     public async Task<string?> PlayAsync()
@@ -100,7 +100,7 @@ internal sealed class Run
         }
     }
 
-    private int WorkersOf(Process process) => Scenario.Load switch
+    private int ChooseWorkerCount(Process process) => Scenario.Load switch
     {
         Load.Herd => process.Name == 'A' ? 40 : 0,
         Load.Backlog => process.Name == 'A' ? 100 : 1,
@@ -132,7 +132,7 @@ internal sealed class Run
     private void CloseSessionsOfLostReleases()
     {
         foreach (var id in History.IdsIn(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayStay(id)))
-            ProcessOf(id).After(TimeSpan.Zero, ProcessOf(id).CloseSession);
+            GetProcess(id).After(TimeSpan.Zero, GetProcess(id).CloseSession);
     }
 
     private async Task RestAsync()
@@ -163,7 +163,7 @@ internal sealed class Run
     {
         if (!Timeline.Step())
             return false;
-        if (++_steps > MostSteps)
+        if (++_steps > MaxSteps)
             throw new BrokenPromiseException("cost follows events: the run does not come to rest");
         while (ThreadPool.PendingWorkItemCount > 0)
             await Task.Yield();
@@ -196,7 +196,7 @@ internal sealed class Run
         if (Scenario.HasSessions && Dice.Chance(0.03))
             process.After(TimeSpan.Zero, process.CloseSession);
         if (Scenario.Happens(Fault.Eviction))
-            server.Evict(Request.KeyOf(Request.Main) + Dice.OneOf("", LockKeys.QueueSuffix));
+            server.Evict(Request.GetKey(Request.Main) + Dice.OneOf("", LockKeys.QueueSuffix));
         if (Scenario.Happens(Fault.Failover))
             server.FailOverAfter(Dice.Scale(Scenario.Latency, TimeSpan.FromSeconds(5)));
         if (Scenario.Happens(Fault.Flush))

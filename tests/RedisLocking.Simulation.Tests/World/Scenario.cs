@@ -10,8 +10,8 @@ internal sealed class Scenario
     private const int SecondSequence = 49434;
 
     private static readonly Fault[] Faults = Enum.GetValues<Fault>();
-    private static readonly Fault[] OfProcesses = [Fault.Pause, Fault.Crash, Fault.Close];
-    private static readonly Fault[] OfServers = [Fault.Eviction, Fault.Failover, Fault.Flush, Fault.FullMemory];
+    private static readonly Fault[] ProcessFaults = [Fault.Pause, Fault.Crash, Fault.Close];
+    private static readonly Fault[] ServerFaults = [Fault.Eviction, Fault.Failover, Fault.Flush, Fault.FullMemory];
 
     private readonly Dice _dice;
     private readonly double[] _rates;
@@ -68,12 +68,12 @@ internal sealed class Scenario
             Load.Herd or Load.Impatient => [],
             Load.Upgrading => [Fault.LateMessage],
             Load.Backlog => [Fault.Flush],
-            Load.Patient => OfProcesses,
-            _ => dice.OneOf([], OfProcesses, [Fault.Close], OfServers, [.. Faults.Except(OfServers)], Faults),
+            Load.Patient => ProcessFaults,
+            _ => dice.OneOf([], ProcessFaults, [Fault.Close], ServerFaults, [.. Faults.Except(ServerFaults)], Faults),
         };
         _rates = [.. Faults.Select(fault => ChooseRate(fault, possible))];
         HasFaults = Faults.Any(Has);
-        HasWorkingNetwork = Faults.Except(OfProcesses).All(fault => !Has(fault));
+        HasWorkingNetwork = Faults.Except(ProcessFaults).All(fault => !Has(fault));
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed class Server : IHost
     private static readonly ConditionalWeakTable<string, string> OlderTexts = [];
 
     // A failover also takes long enough for the clock to pass the interval in which tokens could repeat.
-    private static readonly TimeSpan ShortestFailover = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MinFailoverTime = TimeSpan.FromMilliseconds(5);
 
     private readonly Run _run;
     private readonly HashSet<RedisScript> _known = [];
@@ -51,7 +51,7 @@ internal sealed class Server : IHost
     public TimeSpan Downtime => _downUntil - _run.Now;
 
     /// <summary>Converts the start of a millisecond on the server's clock to the time of the processes.</summary>
-    public TimeSpan TimeOf(long millisecond) =>
+    public TimeSpan ToProcessTime(long millisecond) =>
         millisecond == Entry.Never ? TimeSpan.MaxValue
             : TimeSpan.FromMilliseconds((millisecond - Timeline.Beginning.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
 
@@ -81,7 +81,7 @@ internal sealed class Server : IHost
         if (call.HasText)
             _known.Add(script);
         if (!_run.Scenario.KnowsScripts && !_known.Contains(script))
-            return new Refusal("NOSCRIPT No matching script.");
+            return new ErrorReply("NOSCRIPT No matching script.");
 
         _isCallerOlder = isOlder;
         var text = isOlder
@@ -135,7 +135,7 @@ internal sealed class Server : IHost
         _run.History.OnRestored(this);
         _known.Clear();
         Info = $"run_id:{++_runId} master_replid:{_runId} master_replid2:1";
-        _downUntil = _run.Now + _run.Dice.Scale(ShortestFailover, TimeSpan.FromMilliseconds(200));
+        _downUntil = _run.Now + _run.Dice.Scale(MinFailoverTime, TimeSpan.FromMilliseconds(200));
         if (_run.Dice.Chance(0.2))
         {
             Keys.LacksReplicas = true;

@@ -6,9 +6,9 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <summary>Simulates application code that acquires, holds, and releases a lock a few times, and reports each call and result to the referee.</summary>
 internal sealed class Worker(Run run, Process process, int number)
 {
-    private static readonly string MainQueue = Request.KeyOf(Request.Main) + LockKeys.QueueSuffix;
+    private static readonly string MainQueue = Request.GetKey(Request.Main) + LockKeys.QueueSuffix;
 
-    private readonly Habits _habits = new(run, process, number);
+    private readonly WorkerBehavior _behavior = new(run, process, number);
     private TaskCompletionSource? _holding;
 
     public Process Process => process;
@@ -21,9 +21,9 @@ internal sealed class Worker(Run run, Process process, int number)
 
     public async Task RunAsync()
     {
-        for (var turns = _habits.Turns(); turns > 0; turns--)
+        for (var turns = _behavior.Turns(); turns > 0; turns--)
         {
-            await process.DelayAsync(_habits.Rest());
+            await process.DelayAsync(_behavior.Rest());
             try
             {
                 if (process.ClosingSince is null)
@@ -50,8 +50,8 @@ internal sealed class Worker(Run run, Process process, int number)
 
     private async Task TakeTurnAsync()
     {
-        var request = _habits.Request();
-        if (_habits.UsesSession())
+        var request = _behavior.Request();
+        if (_behavior.UsesSession())
             request = request with { Session = await process.SessionAsync(), Options = new LeaseOptions() };
         if (run.Scenario.HasIdempotentRequests && request.Names is [Request.Main])
             request = request with { Idempotent = new IdempotentWork(run, process) };
@@ -61,7 +61,7 @@ internal sealed class Worker(Run run, Process process, int number)
         try
         {
             await (request.Idempotent?.RunAsync(tenure, WorkAsync) ?? WorkAsync());
-            while (request is { Names: [Request.Main], Options.MinHold: null } && _habits.Exchanges())
+            while (request is { Names: [Request.Main], Options.MinHold: null } && _behavior.Exchanges())
             {
                 tenure = await ExchangeAsync(tenure);
                 await WorkAsync();
@@ -77,11 +77,11 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         using var cancellation = new CancellationTokenSource();
         var attempt = Referee.OnRequested(this, request, cancellation.Token);
-        if (_habits.Cancellation() is { } after)
+        if (_behavior.Cancellation() is { } after)
             process.After(after, CancelIfOpen);
         try
         {
-            return Referee.OnAnswered(attempt, await request.SendAsync(process.Locks, run.Scenario, cancellation.Token));
+            return Referee.OnResult(attempt, await request.SendAsync(process.Locks, run.Scenario, cancellation.Token));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -103,7 +103,7 @@ internal sealed class Worker(Run run, Process process, int number)
     private async Task<Tenure> ExchangeAsync(Tenure tenure)
     {
         if (tenure.Reads)
-            return await AcquireAsync(tenure.Attempt.Request with { Reads = false, Wait = _habits.Wait(), Upgraded = tenure.Lease }) ?? tenure;
+            return await AcquireAsync(tenure.Attempt.Request with { Reads = false, Wait = _behavior.Wait(), Upgraded = tenure.Lease }) ?? tenure;
         run.Trace?.Invoke($"{Name} downgrades");
         tenure.IsDowngrading = true;
         return Referee.OnDowngraded(tenure, await tenure.Lease.DowngradeAsync());
@@ -112,7 +112,7 @@ internal sealed class Worker(Run run, Process process, int number)
     private Task WorkAsync()
     {
         var holding = _holding = new TaskCompletionSource();
-        process.After(process.ClosingSince is null ? _habits.HoldingTime() : TimeSpan.Zero, () => holding.TrySetResult());
+        process.After(process.ClosingSince is null ? _behavior.HoldingTime() : TimeSpan.Zero, () => holding.TrySetResult());
         return holding.Task;
     }
 
@@ -121,10 +121,10 @@ internal sealed class Worker(Run run, Process process, int number)
         _holding = null;
         Referee.OnReleasing(tenure);
         if (run.Scenario is { StallsHandOffs: true, IsHealed: false } && run.Servers[0].Keys[MainQueue]?.Members is [var head, ..])
-            run.ProcessOf(head.Name).Pause(TimeSpan.FromSeconds(5));
+            run.GetProcess(head.Name).Pause(TimeSpan.FromSeconds(5));
         try
         {
-            if (_habits.ReleasesInBackground())
+            if (_behavior.ReleasesInBackground())
                 await tenure.Lease.DisposeAsync();
             else
                 Referee.OnReleased(tenure, await tenure.Lease.ReleaseAsync());

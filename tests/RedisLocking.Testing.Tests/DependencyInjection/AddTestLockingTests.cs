@@ -22,7 +22,7 @@ public sealed class AddTestLockingTests
     }
 
     [Fact]
-    public async Task AddTestLocking_Alone_TakesTheRegisteredClock()
+    public async Task AddTestLocking_uses_the_registered_clock()
     {
         var time = new FakeTimeProvider();
         await using var provider = _services.AddSingleton<TimeProvider>(time).AddTestLocking().BuildServiceProvider();
@@ -33,7 +33,7 @@ public sealed class AddTestLockingTests
     }
 
     [Fact]
-    public async Task AddTestLocking_WithTheTestsOwnLocks_TakesThemAndLeavesThemOpen()
+    public async Task AddTestLocking_uses_the_supplied_instance_and_does_not_dispose_it()
     {
         using var locks = new TestLocks();
         await using (var provider = _services.AddTestLocking(locks).BuildServiceProvider())
@@ -43,7 +43,7 @@ public sealed class AddTestLockingTests
     }
 
     [Fact]
-    public void AddKeyedTestLocking_AfterTwoKeys_ReplacesTheOneThatItNames()
+    public void AddKeyedTestLocking_replaces_only_the_provider_with_that_key()
     {
         _services.AddKeyedRedisLocking("orders", "no-redis.invalid:6379").AddKeyedInMemoryLocking("mails").AddKeyedTestLocking("orders");
         using var provider = _services.BuildServiceProvider();
@@ -53,7 +53,7 @@ public sealed class AddTestLockingTests
     }
 
     [Fact]
-    public void AddKeyedTestLocking_WithTheTestsOwnLocks_TakesThem()
+    public void AddKeyedTestLocking_uses_the_supplied_instance()
     {
         using var locks = new TestLocks();
         using var provider = _services.AddKeyedTestLocking("orders", locks).BuildServiceProvider();

@@ -17,7 +17,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Fact]
-    public async Task History_OfADocumentThatWasEdited_TellsItsStory()
+    public async Task History_records_each_step_of_a_detached_lease()
     {
         var detached = await DetachAsync();
         _locks.Held.ShouldBe([new LockName("document:42")]);
@@ -27,12 +27,12 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         (await detached.ReleaseAsync()).ShouldBeTrue();
 
         Kinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Attached, LockEventKind.Detached, LockEventKind.Released]);
-        _locks.History.Skip(1).ShouldAllBe(one => one.Token == detached.FencingToken);
+        _locks.History.Skip(1).ShouldAllBe(lockEvent => lockEvent.Token == detached.FencingToken);
         _locks.Held.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task History_OfOneThatRanOut_SaysSoOnceWhenSomebodyFindsOut()
+    public async Task History_records_an_expired_detached_lease_as_lost_once_when_it_is_detected()
     {
         var detached = await DetachAsync();
         _time.Advance(Ttl);
@@ -45,7 +45,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Fail_WhileItIsDetachedOrAdministered_IsUnavailableAndChangesNothing()
+    public async Task Fail_makes_detached_lease_and_administration_calls_throw_without_effect()
     {
         var lease = await _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail("document:42"))
@@ -71,7 +71,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_ADetachedLease_HasEndedAndSoHasWhoHoldsIt()
+    public async Task Lose_revokes_a_detached_lease_and_the_lease_that_holds_it()
     {
         var detached = await DetachAsync();
         var held = await detached.HoldAsync();
@@ -86,7 +86,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_ALeaseThatIsLeftToItsHandle_HasEnded()
+    public async Task Lose_revokes_a_detached_lease_that_no_caller_holds()
     {
         var detached = await DetachAsync();
 
@@ -97,7 +97,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Delay_ADetachedLease_TakesItsTime()
+    public async Task Delay_applies_to_detached_lease_calls()
     {
         var detached = await DetachAsync();
         using var slow = _locks.Delay("document:42", TimeSpan.FromSeconds(3));
@@ -110,7 +110,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task ForceRelease_OnRecord_IsALossOfEachHolder()
+    public async Task Forced_release_is_recorded_as_a_loss_for_each_holder()
     {
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         var detached = _locks.Attach(await (await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero)).DetachAsync(Ttl));
@@ -118,7 +118,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         var forced = (await _locks.Administration.ForceReleaseAsync("catalog")).ShouldNotBeNull();
 
         forced.Holders.Count.ShouldBe(2);
-        _locks.History.Where(one => one.Kind == LockEventKind.Lost).Select(one => one.Token)
+        _locks.History.Where(lockEvent => lockEvent.Kind == LockEventKind.Lost).Select(lockEvent => lockEvent.Token)
             .ShouldBe([reader.FencingToken, detached.FencingToken], ignoreOrder: true);
         _locks.Held.ShouldBeEmpty();
     }
@@ -126,5 +126,5 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     private async Task<IDetachedLease> DetachAsync() =>
         _locks.Attach(await (await _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero)).DetachAsync(Ttl));
 
-    private IEnumerable<LockEventKind> Kinds() => _locks.History.Select(one => one.Kind);
+    private IEnumerable<LockEventKind> Kinds() => _locks.History.Select(lockEvent => lockEvent.Kind);
 }

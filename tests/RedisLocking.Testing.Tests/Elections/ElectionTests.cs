@@ -19,7 +19,7 @@ public sealed class ElectionTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task A_leadership_is_held_and_on_record()
+    public async Task Leadership_appears_in_Held_and_History()
     {
         await using (var leadership = await Billing.CampaignAsync("server-1").WithPatience())
         {
@@ -28,39 +28,39 @@ public sealed class ElectionTests : IDisposable
         }
 
         _locks.Held.ShouldBeEmpty();
-        _locks.History.Select(one => one.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Released]);
+        _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Released]);
     }
 
     [Fact]
-    public async Task Somebody_else_leads_until_the_test_says_otherwise()
+    public async Task Hold_simulates_another_leader_until_it_is_disposed()
     {
-        var somebodyElse = _locks.Hold("billing");
+        var otherHolder = _locks.Hold("billing");
 
         (await Billing.TryCampaignAsync("server-1", NoWait).WithPatience()).ShouldBeNull();
         (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("somebody else");
         var waiting = Billing.CampaignAsync("server-1").AsTask();
         waiting.IsCompleted.ShouldBeFalse();
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
 
         await using var leadership = await waiting.WithPatience();
         (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("server-1");
-        _locks.History.Select(one => one.Kind).ShouldBe([LockEventKind.Refused, LockEventKind.Acquired]);
+        _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Refused, LockEventKind.Acquired]);
     }
 
     [Fact]
-    public async Task Who_only_asks_sees_that_somebody_else_leads()
+    public async Task Observer_sees_the_leader_that_Hold_simulates()
     {
-        using var somebodyElse = _locks.Hold("billing");
-        await using var told = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
+        using var otherHolder = _locks.Hold("billing");
+        await using var changes = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
 
-        (await told.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await changes.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
 
-        told.Current.Leader.ShouldNotBeNull().Value.ShouldBe("somebody else");
+        changes.Current.Leader.ShouldNotBeNull().Value.ShouldBe("somebody else");
         _locks.Held.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_leadership_that_the_test_takes_away_is_lost_and_the_next_candidate_leads()
+    public async Task Lose_revokes_the_leadership_and_the_next_candidate_leads()
     {
         var candidate = Billing;
         await using var first = await candidate.CampaignAsync("first").WithPatience();
@@ -77,7 +77,7 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leadership_can_be_lost_as_soon_as_it_is_won()
+    public async Task LoseWhenGranted_revokes_a_leadership_immediately()
     {
         using var loss = _locks.LoseWhenGranted("billing");
 
@@ -88,7 +88,7 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
-    public async Task While_the_store_is_out_of_reach_nobody_campaigns_proclaims_or_knows_who_leads()
+    public async Task Fail_makes_campaigning_proclaiming_and_reading_the_leader_throw()
     {
         await using var leadership = await Billing.CampaignAsync("server-1").WithPatience();
         using (_locks.Fail("billing"))
@@ -100,20 +100,20 @@ public sealed class ElectionTests : IDisposable
         }
 
         (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("server-1");
-        _locks.History.Select(one => one.Kind)
+        _locks.History.Select(lockEvent => lockEvent.Kind)
             .ShouldBe([LockEventKind.Acquired, LockEventKind.Unavailable, LockEventKind.Unavailable, LockEventKind.Unavailable]);
     }
 
     [Fact]
-    public async Task An_observer_is_told_nothing_while_the_store_is_out_of_reach_and_then_how_it_is()
+    public async Task Observer_receives_nothing_during_an_outage_and_then_receives_the_current_state()
     {
-        await using var told = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
-        (await NextAsync(told)).ShouldBe("-");
+        await using var changes = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
+        (await NextAsync(changes)).ShouldBe("-");
         await using var first = await Billing.CampaignAsync("first").WithPatience();
-        (await NextAsync(told)).ShouldBe("first");
+        (await NextAsync(changes)).ShouldBe("first");
         var waiting = Billing.CampaignAsync("second").AsTask();
         var outage = _locks.Fail("billing");
-        var next = told.MoveNextAsync().AsTask();
+        var next = changes.MoveNextAsync().AsTask();
 
         _locks.Lose("billing");
         await using var second = await waiting.WithPatience();
@@ -121,11 +121,11 @@ public sealed class ElectionTests : IDisposable
         outage.Dispose();
 
         (await next.WithPatience()).ShouldBeTrue();
-        (told.Current.Leader?.Value, told.Current.Previous?.Value).ShouldBe(("second", "first"));
+        (changes.Current.Leader?.Value, changes.Current.Previous?.Value).ShouldBe(("second", "first"));
     }
 
     [Fact]
-    public async Task A_slow_store_takes_its_time_out_of_a_campaigns_wait()
+    public async Task Delay_counts_toward_the_wait_of_a_campaign()
     {
         await using var leadership = await Billing.CampaignAsync("first").WithPatience();
         using var slow = _locks.Delay("billing", TimeSpan.FromSeconds(2));
@@ -138,7 +138,7 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_detached_leadership_is_held_until_it_ends_and_proclaims_where_the_store_answers()
+    public async Task Detached_leadership_is_held_until_it_expires_and_can_proclaim_except_during_an_outage()
     {
         var leadership = await Billing.CampaignAsync("first").WithPatience();
         var handle = await leadership.DetachAsync(TimeSpan.FromSeconds(30)).WithPatience();
@@ -153,12 +153,12 @@ public sealed class ElectionTests : IDisposable
         _time.Advance(TimeSpan.FromSeconds(31));
         (await detached.ProclaimAsync("late").WithPatience()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
-        _locks.History.Select(one => one.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Unavailable, LockEventKind.Lost]);
+        _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Unavailable, LockEventKind.Lost]);
     }
 
-    private static async Task<string> NextAsync(IAsyncEnumerator<LeadershipChange> told)
+    private static async Task<string> NextAsync(IAsyncEnumerator<LeadershipChange> changes)
     {
-        (await told.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
-        return told.Current.Leader?.Value ?? "-";
+        (await changes.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        return changes.Current.Leader?.Value ?? "-";
     }
 }

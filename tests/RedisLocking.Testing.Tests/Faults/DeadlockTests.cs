@@ -12,7 +12,7 @@ public sealed class DeadlockTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task Every_wait_is_a_victim_until_the_fault_ends()
+    public async Task Deadlock_fault_makes_every_wait_a_victim_until_it_is_disposed()
     {
         using (_locks.Deadlock("b"))
         {
@@ -26,7 +26,7 @@ public sealed class DeadlockTests : IDisposable
     }
 
     [Fact]
-    public async Task An_upgrade_is_refused_and_a_campaign_waits()
+    public async Task Deadlock_fault_rejects_an_upgrade_and_makes_a_campaign_wait()
     {
         await using var reader = await _locks.ReadLock("catalog").AcquireAsync(Forever);
         using (_locks.Deadlock("catalog"))

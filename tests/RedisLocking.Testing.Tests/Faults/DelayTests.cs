@@ -18,14 +18,14 @@ public sealed class DelayTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Delay_WhoAsksAndReleases_HasTheAnswerAfterThatTime(Kind kind)
+    public async Task Delay_postpones_the_result_of_acquire_and_release(Kind kind)
     {
         using var slow = _locks.Delay("order:42", Slow);
-        var asking = _locks.Order(kind).TryAcquireAsync().AsTask();
+        var acquiring = _locks.Order(kind).TryAcquireAsync().AsTask();
         _time.Advance(Slow - TimeSpan.FromTicks(1));
-        asking.IsCompleted.ShouldBeFalse();
+        acquiring.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));
-        var lease = (await asking.WithPatience()).ShouldNotBeNull();
+        var lease = (await acquiring.WithPatience()).ShouldNotBeNull();
 
         var releasing = lease.ReleaseAsync().AsTask();
         _time.Advance(Slow - TimeSpan.FromTicks(1));
@@ -36,11 +36,11 @@ public sealed class DelayTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Delay_WhoWaits_SpendsItsWaitOnIt()
+    public async Task Delay_counts_toward_the_wait()
     {
-        using var somebodyElse = _locks.Hold("order:42");
+        using var otherHolder = _locks.Hold("order:42");
         using var slow = _locks.Delay(Slow);
-        var asked = _time.GetTimestamp();
+        var startedAt = _time.GetTimestamp();
         var waiting = _locks.Mutex("order:42").TryAcquireAsync(Slow + Slow).AsTask();
 
         _time.Advance(Slow);
@@ -48,24 +48,24 @@ public sealed class DelayTests : IAsyncDisposable
         _time.Advance(Slow);
 
         (await waiting.WithPatience()).ShouldBeNull();
-        _time.GetElapsedTime(asked).ShouldBe(Slow + Slow);
+        _time.GetElapsedTime(startedAt).ShouldBe(Slow + Slow);
     }
 
     [Fact]
-    public async Task Delay_OneWhoGivesUp_IsCancelled()
+    public async Task Delayed_acquire_can_be_canceled()
     {
         using var slow = _locks.Delay("order:42", Slow);
-        using var giveUp = new CancellationTokenSource();
-        var asking = _locks.Mutex("order:42").TryAcquireAsync(giveUp.Token).AsTask();
+        using var cancellation = new CancellationTokenSource();
+        var acquiring = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
 
-        await giveUp.CancelAsync();
+        await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => asking.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithPatience());
         _locks.Held.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Delay_UntilItIsDisposed_IsOver()
+    public async Task Delay_no_longer_applies_after_it_is_disposed()
     {
         _locks.Delay("order:42", Slow).Dispose();
 
@@ -73,7 +73,7 @@ public sealed class DelayTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Delay_BelowZero_ThrowsWithTheArgument()
+    public void Delay_rejects_a_negative_duration()
     {
         Should.Throw<ArgumentOutOfRangeException>(() => _locks.Delay(TimeSpan.FromTicks(-1))).ParamName.ShouldBe("delay");
         Should.Throw<ArgumentOutOfRangeException>(() => _locks.Delay("order:42", TimeSpan.FromTicks(-1))).ParamName.ShouldBe("delay");

@@ -14,7 +14,7 @@ public sealed class FailTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Fail_WhoAsks_IsToldThatNobodyKnows(Kind kind)
+    public async Task Fail_makes_an_acquire_throw_LockUnavailableException(Kind kind)
     {
         using (_locks.Fail("order:42"))
         {
@@ -23,12 +23,12 @@ public sealed class FailTests : IAsyncDisposable
         }
 
         (await _locks.Order(kind).TryAcquireAsync()).ShouldNotBeNull();
-        _locks.History.Take(2).ShouldAllBe(happened => happened.Kind == LockEventKind.Unavailable && happened.Name == "order:42");
+        _locks.History.Take(2).ShouldAllBe(lockEvent => lockEvent.Kind == LockEventKind.Unavailable && lockEvent.Name == "order:42");
     }
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Fail_WhoReleases_IsToldSoAndTheLockIsFreedWhenTheStoreAnswersAgain(Kind kind)
+    public async Task Fail_makes_a_release_throw_and_frees_the_lock_after_the_outage(Kind kind)
     {
         var lease = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail())
@@ -37,11 +37,11 @@ public sealed class FailTests : IAsyncDisposable
             await lease.DisposeAsync();
         }
 
-        (await _locks.AllOf(Rivals(kind)).TryAcquireAsync()).ShouldNotBeNull();
+        (await _locks.AllOf(ConflictingLocks(kind)).TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task Fail_WhileALockIsHeld_LeavesItHeld()
+    public async Task Fail_leaves_a_held_lock_held()
     {
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail())
@@ -52,7 +52,7 @@ public sealed class FailTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Fail_WhoUpgradesOrDowngrades_IsToldSoAndKeepsTheLease()
+    public async Task Fail_makes_an_upgrade_or_downgrade_throw_and_keeps_the_lease()
     {
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail("catalog"))
@@ -66,7 +66,7 @@ public sealed class FailTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Fail_OfOneLock_LeavesTheOthers()
+    public async Task Fail_for_one_lock_does_not_affect_other_locks()
     {
         using var outage = _locks.Fail("order:42");
 
@@ -74,18 +74,18 @@ public sealed class FailTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Fail_DisposedTwice_EndsOnlyItself()
+    public async Task Disposing_one_outage_twice_does_not_end_another_outage()
     {
         using var all = _locks.Fail();
-        var one = _locks.Fail("order:42");
+        var singleOutage = _locks.Fail("order:42");
 
-        one.Dispose();
-        one.Dispose();
+        singleOutage.Dispose();
+        singleOutage.Dispose();
 
         await Should.ThrowAsync<LockUnavailableException>(() => _locks.Mutex("order:42").TryAcquireAsync().AsTask());
     }
 
-    private IDistributedLock[] Rivals(Kind kind) => kind switch
+    private IDistributedLock[] ConflictingLocks(Kind kind) => kind switch
     {
         Kind.Reader => [_locks.WriteLock("order:42")],
         Kind.Semaphore => [_locks.Semaphore("order:42", permits: 1)],

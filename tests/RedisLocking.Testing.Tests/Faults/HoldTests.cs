@@ -17,7 +17,7 @@ public sealed class HoldTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Hold_OneWhoDoesNotWait_IsRefusedUntilItIsDisposed(Kind kind)
+    public async Task Hold_causes_a_conflict_until_it_is_disposed(Kind kind)
     {
         using (_locks.Hold("order:42"))
         {
@@ -28,45 +28,45 @@ public sealed class HoldTests : IAsyncDisposable
         }
 
         (await _locks.Order(kind).TryAcquireAsync()).ShouldNotBeNull();
-        _locks.History.Take(2).ShouldAllBe(happened => happened.Kind == LockEventKind.Refused && happened.Name == "order:42" && happened.Token == null);
+        _locks.History.Take(2).ShouldAllBe(lockEvent => lockEvent.Kind == LockEventKind.Refused && lockEvent.Name == "order:42" && lockEvent.Token == null);
     }
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Hold_OneWhoWaits_IsGrantedWhenItIsDisposed(Kind kind)
+    public async Task Waiter_acquires_the_lock_when_Hold_is_disposed(Kind kind)
     {
-        var somebodyElse = _locks.Hold("order:42");
+        var otherHolder = _locks.Hold("order:42");
         var waiting = _locks.Order(kind).AcquireAsync(TimeSpan.FromSeconds(5)).WithPatience();
         _time.Advance(TimeSpan.FromSeconds(4));
         waiting.IsCompleted.ShouldBeFalse();
 
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
 
         (await (await waiting).ReleaseAsync()).ShouldBeTrue();
-        _locks.History.ShouldNotContain(happened => happened.Kind == LockEventKind.Refused);
+        _locks.History.ShouldNotContain(lockEvent => lockEvent.Kind == LockEventKind.Refused);
     }
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Hold_LongerThanTheWait_RefusesWhenTheWaitIsOver(Kind kind)
+    public async Task Wait_that_expires_during_Hold_gets_a_conflict(Kind kind)
     {
-        using var somebodyElse = _locks.Hold("order:42");
+        using var otherHolder = _locks.Hold("order:42");
         var waiting = _locks.Order(kind).TryAcquireAsync(TimeSpan.FromSeconds(5)).WithPatience();
 
         _time.Advance(TimeSpan.FromSeconds(5));
 
         (await waiting).ShouldBeNull();
-        _locks.History.Where(happened => happened.Name == "order:42").ShouldHaveSingleItem().Kind.ShouldBe(LockEventKind.Refused);
+        _locks.History.Where(lockEvent => lockEvent.Name == "order:42").ShouldHaveSingleItem().Kind.ShouldBe(LockEventKind.Refused);
         _locks.Held.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Those_who_wait_for_somebody_else_are_served_in_the_order_in_which_they_came()
+    public async Task Waiters_are_served_in_arrival_order_after_Hold_is_disposed()
     {
-        var somebodyElse = _locks.Hold("order:42");
+        var otherHolder = _locks.Hold("order:42");
         var waiting = Enumerable.Range(0, 5).Select(_ => _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithPatience()).ToList();
 
-        somebodyElse.Dispose();
+        otherHolder.Dispose();
 
         foreach (var next in waiting)
         {
@@ -77,10 +77,10 @@ public sealed class HoldTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Hold_WhileTheCodeUnderTestHolds_HasTheLockFromTheNextRequestOn()
+    public async Task Hold_on_a_lock_that_is_already_held_applies_from_the_next_request()
     {
-        using var somebodyElse = _locks.Hold("order:42");
-        somebodyElse.Dispose();
+        using var otherHolder = _locks.Hold("order:42");
+        otherHolder.Dispose();
         var first = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         using var later = _locks.Hold("order:42");
 
@@ -90,24 +90,24 @@ public sealed class HoldTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Hold_WithoutAName_IsOfEveryLock()
+    public async Task Hold_without_a_name_applies_to_every_lock()
     {
-        using var somebodyElse = _locks.Hold();
+        using var otherHolder = _locks.Hold();
 
         (await _locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
         (await _locks.Semaphore("smtp", permits: 5).TryAcquireAsync()).ShouldBeNull();
     }
 
     [Fact]
-    public async Task Hold_OfOneLock_LeavesTheOthers()
+    public async Task Hold_for_one_lock_does_not_affect_other_locks()
     {
-        using var somebodyElse = _locks.Hold("order:42");
+        using var otherHolder = _locks.Hold("order:42");
 
         (await _locks.Mutex("order:43").TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task Hold_WhileAReaderWantsToWrite_IsAnotherReader()
+    public async Task Hold_blocks_an_upgrade_like_another_reader()
     {
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         using (_locks.Hold("catalog"))
@@ -115,12 +115,12 @@ public sealed class HoldTests : IAsyncDisposable
 
         (await reader.TryUpgradeAsync(TimeSpan.Zero)).ShouldNotBeNull();
 
-        _locks.History.Select(happened => happened.Kind)
+        _locks.History.Select(lockEvent => lockEvent.Kind)
             .ShouldBe([LockEventKind.Acquired, LockEventKind.Refused, LockEventKind.Released, LockEventKind.Acquired]);
     }
 
     [Fact]
-    public async Task The_token_after_somebody_else_is_greater_than_the_one_before()
+    public async Task Token_after_a_Hold_is_greater_than_the_previous_token()
     {
         var before = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await before.ReleaseAsync();

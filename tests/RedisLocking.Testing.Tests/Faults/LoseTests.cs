@@ -14,7 +14,7 @@ public sealed class LoseTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Lose_AHeldLock_IsSignalledAtOnceAndItsReleaseAnswersFalse(Kind kind)
+    public async Task Lose_signals_Lost_immediately_and_the_release_returns_false(Kind kind)
     {
         var lease = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
         var lost = lease.Lost;
@@ -30,7 +30,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_AMutex_CancelsItsTokenBeforeTheCallReturns()
+    public async Task Lose_cancels_the_Lost_token_of_a_mutex_before_it_returns()
     {
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var lost = lease.Lost;
@@ -41,7 +41,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_WhileSomebodyWaits_GivesTheLockToThemWithAGreaterToken()
+    public async Task Lose_hands_off_the_lock_to_a_waiter_with_a_greater_token()
     {
         var lost = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithPatience();
@@ -52,12 +52,12 @@ public sealed class LoseTests : IAsyncDisposable
         next.FencingToken.ShouldBeGreaterThan(lost.FencingToken);
         (await lost.ReleaseAsync()).ShouldBeFalse();
         next.ThrowIfLost();
-        _locks.History.Select(happened => (happened.Kind, happened.Token)).ShouldBe(
+        _locks.History.Select(lockEvent => (lockEvent.Kind, lockEvent.Token)).ShouldBe(
             [(LockEventKind.Acquired, lost.FencingToken), (LockEventKind.Lost, lost.FencingToken), (LockEventKind.Acquired, next.FencingToken)]);
     }
 
     [Fact]
-    public async Task Lose_ASemaphore_LosesEveryPermit()
+    public async Task Lose_revokes_every_permit_of_a_semaphore()
     {
         var first = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
         var second = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
@@ -69,7 +69,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_WithoutAName_LosesWhateverIsHeld()
+    public async Task Lose_without_a_name_revokes_every_held_lock()
     {
         var order = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
@@ -81,7 +81,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_WhatNobodyHolds_ThrowsWithWhatIsHeld()
+    public async Task Lose_throws_for_a_lock_that_is_not_held_and_lists_the_held_locks()
     {
         Should.Throw<InvalidOperationException>(() => _locks.Lose("order:42"))
             .Message.ShouldBe("Lock 'order:42' is not held, so it cannot be lost. Held now: nothing.");
@@ -104,10 +104,10 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_WhileAReaderWaitsToWrite_EndsItsWait()
+    public async Task Lose_fails_a_pending_upgrade()
     {
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
-        using var somebodyElse = _locks.Hold("catalog");
+        using var otherHolder = _locks.Hold("catalog");
         var upgrading = reader.TryUpgradeAsync(Timeout.InfiniteTimeSpan).WithPatience();
 
         _locks.Lose("catalog");
@@ -117,7 +117,7 @@ public sealed class LoseTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task LoseWhenGranted_EveryLeaseUntilItIsDisposed_IsLostWhenItsHolderGetsIt(Kind kind)
+    public async Task LoseWhenGranted_revokes_every_new_lease_until_it_is_disposed(Kind kind)
     {
         using (_locks.LoseWhenGranted("order:42"))
         {
@@ -131,7 +131,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task LoseWhenGranted_WithoutAName_IsOfEveryLock()
+    public async Task LoseWhenGranted_without_a_name_applies_to_every_lock()
     {
         using var loss = _locks.LoseWhenGranted();
 
@@ -139,7 +139,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lease_that_is_released_and_lost_in_one_moment_is_one_of_both_and_leaves_the_lock_free()
+    public async Task Concurrent_release_and_Lose_have_one_outcome_and_leave_the_lock_free()
     {
         for (var round = 0; round < 200; round++)
         {
@@ -157,9 +157,9 @@ public sealed class LoseTests : IAsyncDisposable
                 }
             });
 
-            var ours = await lease.ReleaseAsync().WithPatience();
+            var wasHeld = await lease.ReleaseAsync().WithPatience();
 
-            (await losing.WithPatience()).ShouldBe(!ours);
+            (await losing.WithPatience()).ShouldBe(!wasHeld);
         }
 
         (await _locks.Mutex("order:42").TryAcquireAsync()).ShouldNotBeNull();

@@ -14,7 +14,7 @@ public sealed class MinHoldTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Fact]
-    public async Task Hold_WhenItIsDisposed_FreesTheLockAtOnce()
+    public async Task Disposing_Hold_frees_the_lock_immediately_despite_MinHold()
     {
         using (_locks.Hold("report"))
             (await Report.TryAcquireAsync()).ShouldBeNull();
@@ -25,7 +25,7 @@ public sealed class MinHoldTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lose_AHeldLock_FreesItAtOnce(bool isDetached)
+    public async Task Lose_frees_the_lock_immediately_despite_MinHold(bool isDetached)
     {
         var lease = await Report.AcquireAsync(TimeSpan.Zero);
         if (isDetached)
@@ -37,7 +37,7 @@ public sealed class MinHoldTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Fail_DuringTheRelease_KeepsTheLockAfterTheOutage()
+    public async Task MinHold_applies_after_an_outage_during_the_release()
     {
         var lease = await Report.AcquireAsync(TimeSpan.Zero);
 

@@ -11,32 +11,32 @@ namespace RedisLocking.Testing.Tests.Hosting;
 public sealed class RegistrationTests
 {
     [Fact]
-    public async Task A_name_that_another_server_registers_is_a_conflict_until_that_one_is_done()
+    public async Task Registration_returns_409_while_another_instance_holds_the_lock()
     {
         await using var app = new RegistrationApp();
         using (app.Locks.Hold("register:ada"))
         {
-            using var refused = await app.RegisterAsync("Ada");
-            refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-            (await RegistrationApp.ProblemTypeAsync(refused)).ShouldBe(Problems.InProgressType);
+            using var response = await app.RegisterAsync("Ada");
+            response.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+            (await RegistrationApp.ProblemTypeAsync(response)).ShouldBe(Problems.InProgressType);
         }
 
         using var registered = await app.RegisterAsync("Ada");
 
         registered.StatusCode.ShouldBe(HttpStatusCode.Created);
-        app.Locks.History.Select(happened => $"{happened.Kind} {happened.Name}")
+        app.Locks.History.Select(lockEvent => $"{lockEvent.Kind} {lockEvent.Name}")
             .ShouldBe(["Refused register:ada", "Acquired register:ada", "Released register:ada"]);
         app.Locks.Held.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_store_that_is_out_of_reach_is_503_and_registers_nobody()
+    public async Task Registration_returns_503_and_stores_no_user_during_an_outage()
     {
         await using var app = new RegistrationApp();
         using (app.Locks.Fail())
         {
-            using var refused = await app.RegisterAsync("Ada");
-            refused.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
+            using var response = await app.RegisterAsync("Ada");
+            response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
             (await app.Http.GetAsync("health")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         }
 
@@ -45,27 +45,27 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task A_handler_that_loses_its_lease_before_it_stores_registers_nobody()
+    public async Task Handler_that_loses_its_lease_before_writing_stores_no_user()
     {
         await using var app = new RegistrationApp(services => services.AddSingleton<IUserStore>(provider =>
             new LosingStore(new MemoryUserStore(), provider.GetRequiredService<TestLocks>())));
 
-        using var refused = await app.RegisterAsync("Ada");
+        using var response = await app.RegisterAsync("Ada");
 
-        refused.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await app.RowsAsync("Ada")).ShouldBe(0);
-        app.Locks.History.Select(happened => happened.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Lost]);
+        app.Locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Lost]);
     }
 
     [Fact]
-    public async Task A_lease_that_is_lost_when_it_is_granted_registers_nobody()
+    public async Task Registration_stores_no_user_when_the_lease_is_lost_on_acquisition()
     {
         await using var app = new RegistrationApp();
         using var loss = app.Locks.LoseWhenGranted("register:ada");
 
-        using var refused = await app.RegisterAsync("Ada");
+        using var response = await app.RegisterAsync("Ada");
 
-        refused.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await app.RowsAsync("Ada")).ShouldBe(0);
     }
 

@@ -9,17 +9,17 @@ public sealed class SessionTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task Somebody_else_holds_one_of_its_locks()
+    public async Task Hold_blocks_only_the_specified_lock_of_a_session()
     {
         await using var session = await _locks.OpenSessionAsync(LeaseOptions.DefaultTtl);
-        using var somebodyElse = _locks.Hold("order:42");
+        using var otherHolder = _locks.Hold("order:42");
 
         (await session.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
         (await session.Mutex("order:43").TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task A_lease_that_the_test_takes_away_leaves_the_session_and_its_others()
+    public async Task Lose_revokes_one_session_lease_without_affecting_the_session_or_its_other_leases()
     {
         await using var session = await _locks.OpenSessionAsync(LeaseOptions.DefaultTtl);
         var lost = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -34,7 +34,7 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_close_releases_what_is_held_and_is_on_record()
+    public async Task Closing_a_session_releases_its_locks_and_records_the_releases()
     {
         var session = await _locks.OpenSessionAsync(LeaseOptions.DefaultTtl);
         await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -42,11 +42,11 @@ public sealed class SessionTests : IDisposable
         (await session.CloseAsync()).ShouldBeTrue();
 
         _locks.Held.ShouldBeEmpty();
-        _locks.History.Select(one => one.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Released]);
+        _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Released]);
     }
 
     [Fact]
-    public async Task A_close_while_the_store_is_out_of_reach_says_so_and_disposing_does_not()
+    public async Task Closing_a_session_during_an_outage_throws_but_disposing_it_does_not()
     {
         var session = await _locks.OpenSessionAsync(LeaseOptions.DefaultTtl);
         await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);

@@ -13,7 +13,7 @@ public sealed class CompleteListTests
     [InlineData("redis-cloud-sharded")]
     [InlineData("redis-cloud-cluster")]
     [InlineData("elasticache-serverless")]
-    public async Task All_shards_behind_an_endpoint_are_listed(string profile)
+    public async Task Listing_includes_the_locks_on_all_shards_behind_an_endpoint(string profile)
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.All.Single(vendor => vendor.Name == profile));
         using var locks = Open(redis.ConnectionString);
@@ -26,7 +26,7 @@ public sealed class CompleteListTests
     }
 
     [Fact]
-    public async Task Slots_that_move_before_a_listing_or_between_its_pages_are_listed_where_they_are()
+    public async Task Listing_includes_locks_whose_slots_move_before_the_listing_or_between_its_pages()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
         using var locks = Open(cluster.ConnectionString);
@@ -41,7 +41,7 @@ public sealed class CompleteListTests
         do
         {
             var page = await lister.Administration.ListAsync(cursor: cursor, size: 10);
-            found.UnionWith(page.Locks.Select(one => one.Name.Value));
+            found.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
             foreach (var name in names.Except(found).Take(moves < 12 ? 3 : 0))
             {
@@ -59,7 +59,7 @@ public sealed class CompleteListTests
     }
 
     [Fact]
-    public async Task A_listing_fails_while_a_slot_stays_open_and_is_complete_after_the_move()
+    public async Task Listing_fails_while_a_slot_is_migrating_and_is_complete_after_the_migration()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
         using var locks = Open(cluster.ConnectionString);
@@ -80,7 +80,7 @@ public sealed class CompleteListTests
     [InlineData(VendorTopology.OneServer, true)]
     [InlineData(VendorTopology.OneServer, false)]
     [InlineData(VendorTopology.ClusterOfOne, true)]
-    public async Task A_listing_begins_again_on_a_server_that_is_promoted_between_two_pages(VendorTopology topology, bool hasInfo)
+    public async Task Listing_restarts_on_a_server_that_is_promoted_between_two_pages(VendorTopology topology, bool hasInfo)
     {
         await using var redis = await VendorRedis.StartAsync(
             new VendorProfile("failover", topology, hasInfo ? [] : [VendorRule.Refuse("INFO")]), withReplicas: true);
@@ -93,12 +93,12 @@ public sealed class CompleteListTests
             proxy.DropConnections();
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the new primary is found");
 
-        var found = first.Locks.Select(one => one.Name.Value).Union(await ListAsync(locks, first.Next.ShouldNotBeNull()));
+        var found = first.Locks.Select(info => info.Name.Value).Union(await ListAsync(locks, first.Next.ShouldNotBeNull()));
         found.Where(name => name.StartsWith("order:", StringComparison.Ordinal)).ShouldBe(names, ignoreOrder: true);
     }
 
     [Fact]
-    public async Task The_cursor_of_a_single_server_has_the_form_that_released_versions_read()
+    public async Task Single_server_cursor_has_the_format_that_released_versions_can_read()
     {
         await using var server = await RedisServer.StartAsync();
         using var locks = Open(server.ConnectionString);
@@ -108,7 +108,7 @@ public sealed class CompleteListTests
     }
 
     [Fact]
-    public async Task The_cursor_of_a_released_version_goes_on_where_it_was()
+    public async Task Listing_resumes_from_the_cursor_of_a_released_version()
     {
         await using var server = await RedisServer.StartAsync();
         using var locks = Open(server.ConnectionString);
@@ -123,7 +123,7 @@ public sealed class CompleteListTests
     }
 
     [Fact]
-    public async Task A_Cluster_that_hides_its_nodes_from_the_user_is_not_taken_for_one_server()
+    public async Task Listing_fails_when_the_user_is_not_allowed_to_see_the_Cluster_nodes()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
         using var locks = Open(cluster.ConnectionString);
@@ -156,7 +156,7 @@ public sealed class CompleteListTests
         do
         {
             var page = await locks.Administration.ListAsync(cursor: cursor);
-            names.UnionWith(page.Locks.Select(one => one.Name.Value));
+            names.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
         }
         while (cursor is not null);

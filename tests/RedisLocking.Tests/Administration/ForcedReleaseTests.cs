@@ -30,7 +30,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task The_holder_is_told_long_before_its_next_renewal(string kind)
+    public async Task Holder_is_notified_of_a_forced_release_before_its_next_renewal(string kind)
     {
         var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -45,7 +45,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Each_process_that_attached_to_a_detached_lease_is_told()
+    public async Task Forced_release_notifies_every_process_attached_to_a_detached_lease()
     {
         var handle = await (await _peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Ttl).WithPatience();
         await using var here = await _peer.Locks.Attach(handle).HoldAsync().WithPatience();
@@ -61,12 +61,12 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task Who_waits_is_let_in_and_does_not_lose_to_the_message(string kind)
+    public async Task Waiters_acquire_the_lock_after_a_forced_release_and_ignore_its_notification(string kind)
     {
         var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var waiting = _peer.Locks.RivalOf(kind, Name).AcquireAsync(Long).AsTask();
-        var other = _administrator.Locks.RivalOf(kind, Name).AcquireAsync(Long).AsTask();
-        await Server.UntilQueuedAsync(Key, places: kind == "mutex" ? 1 : 2);
+        var waiting = _peer.Locks.ConflictingLock(kind, Name).AcquireAsync(Long).AsTask();
+        var other = _administrator.Locks.ConflictingLock(kind, Name).AcquireAsync(Long).AsTask();
+        await Server.UntilQueuedAsync(Key, entries: kind == "mutex" ? 1 : 2);
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
 
@@ -83,7 +83,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task All_readers_are_told_and_a_hundred_of_them_are_named()
+    public async Task Forced_release_notifies_all_readers_and_reports_at_most_MaxHolders_of_them()
     {
         var readers = await Task.WhenAll(Enumerable.Range(0, 120).Select(_ => _peer.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
 
@@ -100,7 +100,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task What_is_no_lock_is_left_alone()
+    public async Task Forced_release_leaves_a_key_that_is_not_a_lock_unchanged()
     {
         await Server.CliAsync("SET", Key, "somebody's");
         (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()))

@@ -19,7 +19,7 @@ public sealed class ListTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Keys_that_are_no_locks_are_left_out()
+    public async Task Listing_omits_keys_that_are_not_locks()
     {
         await using var lease = await _peer.Locks.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = Task.Run(() => _peer.Locks.ReadLock("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
@@ -29,11 +29,11 @@ public sealed class ListTests : DedicatedRedisTestBase
 
         var found = await Administration.ListAllAsync("order:").ToArrayAsync();
 
-        found.Select(one => one.Name.Value).Order(StringComparer.Ordinal).ShouldBe(["order:1", "order:2"]);
+        found.Select(info => info.Name.Value).Order(StringComparer.Ordinal).ShouldBe(["order:1", "order:2"]);
     }
 
     [Fact]
-    public async Task Ten_thousand_locks_are_all_found_in_pages_while_others_come_and_go()
+    public async Task Paged_listing_finds_ten_thousand_locks_while_other_locks_are_acquired_and_released()
     {
         await HoldAsync("stays", 10_000);
         using var enough = new CancellationTokenSource();
@@ -50,7 +50,7 @@ public sealed class ListTests : DedicatedRedisTestBase
         do
         {
             var page = await Administration.ListAsync("stays:", cursor, size: 500).WithPatience();
-            names.UnionWith(page.Locks.Select(one => one.Name.Value));
+            names.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
             pages++;
         }
@@ -64,7 +64,7 @@ public sealed class ListTests : DedicatedRedisTestBase
 
     [Fact]
     [NotOnGarnet]
-    public async Task The_search_of_a_page_is_bounded_where_few_names_match()
+    public async Task Scan_for_one_page_is_bounded_when_few_names_match()
     {
         await HoldAsync("many", 50_000);
         await using var lease = await _peer.Locks.Mutex("rare").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -72,11 +72,11 @@ public sealed class ListTests : DedicatedRedisTestBase
         var first = await Administration.ListAsync("rare").WithPatience();
 
         first.Next.ShouldNotBeNull();
-        (await Administration.ListAllAsync("rare").ToArrayAsync()).Select(one => one.Name.Value).Distinct().ShouldBe(["rare"]);
+        (await Administration.ListAllAsync("rare").ToArrayAsync()).Select(info => info.Name.Value).Distinct().ShouldBe(["rare"]);
     }
 
     [Fact]
-    public async Task Holders_whose_leases_have_ended_and_whom_nobody_has_taken_out_are_not_shown()
+    public async Task FindAsync_omits_expired_holders_that_have_not_been_removed_yet()
     {
         await using var lasting = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Server.CliAsync("ZADD", "locks:{smtp}", "1", "v1/dead/1/aaaaaaaaaaaa/1s5");

@@ -143,7 +143,7 @@ public sealed class EvictionWarningTests : IDisposable
     private static Task<RedisServer> StartAsync(string policy, string limit) =>
         RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", limit, "--maxmemory-policy", policy] });
 
-    private static Task<string?> WarningOfAsync(ILockProvider locks) => ProviderFeatures.Of(locks).GetWarningAsync(CancellationToken.None);
+    private static Task<string?> WarningOfAsync(ILockProvider locks) => ProviderFeatures.From(locks).GetWarningAsync(CancellationToken.None);
 
     private static async Task<string> UntilWarnedAsync(ILockProvider locks)
     {

@@ -12,7 +12,7 @@ namespace RedisLocking.Tests.Connections;
 
 /// <summary>A script has run, and the client cancels its call or throws what it never should.</summary>
 [Tier.Redis]
-public sealed class UnknownOutcomeTests : UnansweredTests
+public sealed class UnknownOutcomeTests : LostReplyTestBase
 {
     private int _failuresLeft;
 

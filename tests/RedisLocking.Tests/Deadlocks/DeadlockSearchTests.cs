@@ -32,7 +32,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
-    public async Task A_meter_listener_that_throws_leaves_no_victim_waiting()
+    public async Task Deadlock_victim_is_failed_even_if_a_meter_listener_throws()
     {
         await using var server = await RedisServer.StartAsync();
         using var meters = new Measurements();
@@ -57,7 +57,7 @@ public sealed class DeadlockSearchTests
     [InlineData("is for the first of several")]
     [InlineData("is short")]
     [InlineData("does not search")]
-    public async Task A_wait_that_cannot_be_a_victim_sends_no_command_for_the_search(string wait)
+    public async Task Wait_that_cannot_be_a_victim_sends_no_deadlock_detection_command(string wait)
     {
         await using var server = await RedisServer.StartAsync();
         var options = Options(server.ConnectionString);
@@ -78,7 +78,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
-    public async Task Reports_that_cannot_be_read_are_skipped()
+    public async Task Deadlock_detection_skips_unreadable_reports()
     {
         await using var server = await RedisServer.StartAsync();
         foreach (var member in new[] { "text", "p {", "p []", """p {"version":2}""", """p {"version":1,"waits":[{"id":1,"lock":""}]}""" })
@@ -88,7 +88,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
-    public async Task A_search_that_fails_ends_no_wait_and_is_repeated()
+    public async Task Failed_deadlock_detection_is_retried_and_fails_no_wait()
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Warning);
@@ -105,7 +105,7 @@ public sealed class DeadlockSearchTests
 
     [Fact]
     [NotOnGarnet]
-    public async Task The_permissions_of_mutexes_are_enough()
+    public async Task Deadlock_detection_needs_only_the_mutex_permissions()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(DocumentedPermissions.For(DocumentedPermissions.Mutexes));
@@ -115,7 +115,7 @@ public sealed class DeadlockSearchTests
 
     [Fact]
     [Tier.System]
-    public async Task A_cycle_over_two_nodes_of_a_Cluster_is_found()
+    public async Task Cycle_across_two_Cluster_nodes_is_detected()
     {
         await using var cluster = await RedisCluster.StartAsync();
         (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("a"))).ShouldNotBe(await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("b")));
@@ -125,7 +125,7 @@ public sealed class DeadlockSearchTests
 
     [Fact]
     [Tier.System]
-    public async Task A_quorum_searches_on_the_next_server_if_one_refuses()
+    public async Task Quorum_deadlock_detection_uses_the_next_server_when_one_rejects_the_call()
     {
         await using RedisServer a = await RedisServer.StartAsync(), b = await RedisServer.StartAsync(), c = await RedisServer.StartAsync();
         var servers = new[] { a, b, c }.OrderBy(server => server.Endpoint, StringComparer.Ordinal).ToList();
@@ -160,11 +160,11 @@ public sealed class DeadlockSearchTests
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)
         where TProvider : ILockProvider, IAsyncDisposable
     {
-        await using TProvider one = open(), other = open();
-        var first = await HoldingFlow.StartAsync(() => one.Mutex("a").AcquireAsync(Long));
+        await using TProvider provider = open(), other = open();
+        var first = await HoldingFlow.StartAsync(() => provider.Mutex("a").AcquireAsync(Long));
         var second = await HoldingFlow.StartAsync(() => other.Mutex("b").AcquireAsync(Long));
 
-        (await Task.WhenAll(GetsAsync(first, one.Mutex("b")), GetsAsync(second, other.Mutex("a"))).WithPatience()).ShouldBe([true, false], ignoreOrder: true);
+        (await Task.WhenAll(GetsAsync(first, provider.Mutex("b")), GetsAsync(second, other.Mutex("a"))).WithPatience()).ShouldBe([true, false], ignoreOrder: true);
     }
 
     private static async Task<bool> GetsAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)

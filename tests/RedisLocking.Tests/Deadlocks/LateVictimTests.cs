@@ -12,7 +12,7 @@ public sealed class LateVictimTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_cycle_that_ends_by_itself_is_logged_and_counted_once_and_has_no_victim()
+    public async Task Cycle_that_resolves_on_its_own_is_logged_and_counted_once_and_has_no_victim()
     {
         await using var server = await RedisServer.StartAsync();
         using var measured = new Measurements();
@@ -42,7 +42,7 @@ public sealed class LateVictimTests
     }
 
     [Fact]
-    public async Task A_victim_that_the_search_has_not_ended_in_time_is_told_the_cycle_at_its_timeout()
+    public async Task Victim_that_detection_did_not_fail_in_time_gets_a_deadlock_exception_at_its_timeout()
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Warning);

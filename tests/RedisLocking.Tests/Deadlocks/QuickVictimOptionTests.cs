@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Deadlocks;
 public sealed class QuickVictimOptionTests
 {
     [Fact]
-    public void Setting_Detect_or_SearchAfter_changes_only_the_default()
+    public void Setting_Detect_or_SearchAfter_changes_only_the_default_of_QuickVictim()
     {
         new DeadlockOptions().QuickVictim.ShouldBeFalse();
         new DeadlockOptions { Detect = true }.QuickVictim.ShouldBeTrue();
@@ -23,7 +23,7 @@ public sealed class QuickVictimOptionTests
     [InlineData("SearchAfter=00:00:01", true)]
     [InlineData("QuickVictim=true", true)]
     [InlineData("SearchAfter=00:00:02 QuickVictim=false", false)]
-    public void Only_what_the_configuration_names_counts_as_set(string settings, bool isQuick)
+    public void QuickVictim_depends_only_on_options_that_are_present_in_the_configuration(string settings, bool isQuick)
     {
         var configuration = Configuration(settings);
         using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
@@ -34,7 +34,7 @@ public sealed class QuickVictimOptionTests
     }
 
     [Fact]
-    public void Code_can_set_an_option_after_the_binder()
+    public void Setting_Detect_in_code_after_binding_enables_QuickVictim()
     {
         var options = new RedisLockOptions();
         Configuration("Recursion=Refuse").Bind(options);
@@ -46,6 +46,6 @@ public sealed class QuickVictimOptionTests
 
     private static IConfiguration Configuration(string settings) => new ConfigurationBuilder()
         .AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1")])
-        .AddInMemoryCollection(settings.Split(' ').Select(one => one.Split('=')).ToDictionary(pair => $"Deadlocks:{pair[0]}", string? (pair) => pair[1]))
+        .AddInMemoryCollection(settings.Split(' ').Select(setting => setting.Split('=')).ToDictionary(pair => $"Deadlocks:{pair[0]}", string? (pair) => pair[1]))
         .Build();
 }

@@ -10,7 +10,7 @@ public sealed class WaitGraphTests
     [Theory]
     [InlineData(4, false)]
     [InlineData(5, true)]
-    public void A_wait_counts_only_if_it_was_confirmed_after_the_youngest_began(int confirmed, bool counts) =>
+    public void Wait_is_part_of_a_cycle_only_if_it_was_confirmed_after_the_youngest_wait_started(int confirmed, bool counts) =>
         Victims(Wait(1, "a", "b", confirmed: confirmed), Wait(5, "b", "a")).ShouldBe(counts ? [5] : []);
 
     [Fact]
@@ -24,21 +24,21 @@ public sealed class WaitGraphTests
     }
 
     [Fact]
-    public void A_cycle_that_an_older_victim_ends_has_no_second_one() =>
+    public void Cycle_that_is_resolved_by_an_older_victim_has_no_second_victim() =>
         Victims(Wait(1, holds: "catalog", "a"), Wait(2, holds: "a", "catalog"), Wait(3, holds: "catalog", "a")).ShouldBe([2]);
 
     [Fact]
-    public void Tasks_that_share_a_permit_are_one_holder() =>
+    public void Tasks_that_share_a_permit_count_as_one_holder() =>
         Victims(Wait(1, "smtp", "a", token: 9), Wait(2, "smtp", "a", token: 9), Wait(3, "a", "smtp", permits: 2)).ShouldBeEmpty();
 
     [Theory]
     [InlineData(4, false)]
     [InlineData(5, true)]
-    public void An_older_victim_must_be_confirmed_after_the_youngest_began_too(int confirmed, bool counts) =>
+    public void Older_victim_must_also_be_confirmed_after_the_youngest_wait_started(int confirmed, bool counts) =>
         Victims(Wait(1, "a", "b", confirmed: confirmed, isTry: true), Wait(5, "b", "a")).ShouldBe(counts ? [1] : []);
 
     [Fact]
-    public void A_try_gives_way_when_another_wait_of_its_cycle_is_due()
+    public void TryAcquire_wait_becomes_the_victim_when_another_wait_in_its_cycle_is_due()
     {
         var cycle = Cycles(Wait(1, "a", "b", rule: VictimRule.Late, isTry: true), Wait(2, "b", "a", rule: VictimRule.Late, due: 200)).ShouldHaveSingleItem();
 
@@ -48,18 +48,18 @@ public sealed class WaitGraphTests
     [Theory]
     [InlineData(98, false)]
     [InlineData(99, true)]
-    public void A_late_copy_of_a_report_makes_no_cycle_due(int confirmed, bool isDue) =>
+    public void Stale_copy_of_a_report_does_not_make_a_cycle_due(int confirmed, bool isDue) =>
         Cycles(Wait(1, "a", "b", rule: VictimRule.Late, confirmed: confirmed), Wait(2, "b", "a", rule: VictimRule.Late, due: 100))[0].IsDue(Now)
             .ShouldBe(isDue);
 
     [Fact]
-    public void A_victim_that_is_not_due_hides_no_cycle_that_is() =>
+    public void Victim_that_is_not_due_does_not_hide_a_cycle_that_is_due() =>
         Cycles(Wait(1, "catalog", "a", rule: VictimRule.Late), Wait(2, "a", "catalog", rule: VictimRule.Late, due: 200),
             Wait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
             .Single(cycle => cycle.IsDue(Now)).Victim.Id.Number.ShouldBe(3);
 
     [Fact]
-    public void The_provider_that_asks_for_a_quick_victim_has_it()
+    public void Wait_of_a_provider_with_QuickVictim_is_chosen_as_the_victim_immediately()
     {
         var cycle = Cycles(Wait(1, "a", "b", due: 300), Wait(2, "b", "a", rule: VictimRule.Late, isTry: true, due: 200)).ShouldHaveSingleItem();
 
@@ -67,19 +67,19 @@ public sealed class WaitGraphTests
     }
 
     [Fact]
-    public void A_cycle_that_the_second_release_ends_gets_no_other_victim() =>
+    public void Cycle_that_the_second_release_resolves_gets_no_additional_victim() =>
         Victims(Wait(1, "a", "b", isTry: true), Wait(2, "b", "a", rule: VictimRule.Youngest)).ShouldBeEmpty();
 
     [Fact]
-    public void In_random_graphs_all_others_can_finish_and_no_victim_could()
+    public void Victims_in_random_graphs_are_necessary_and_sufficient_for_all_other_waits_to_finish()
     {
         var random = new Random(34);
         var victims = 0;
         for (var round = 0; round < 500; round++)
         {
             var waits = Enumerable.Range(1, 8).Select(id => (id, Wanted: random.Next(6)))
-                .Select(one => Wait(
-                    one.id, $"lock:{random.Next(6)}", $"lock:{one.Wanted}", permits: 1 + (one.Wanted % 2),
+                .Select(request => Wait(
+                    request.id, $"lock:{random.Next(6)}", $"lock:{request.Wanted}", permits: 1 + (request.Wanted % 2),
                     rule: random.Next(2) == 0 ? VictimRule.Late : VictimRule.Quick, isTry: random.Next(2) == 0, due: random.Next(10, 20))).ToArray();
             random.Shuffle(waits);
 

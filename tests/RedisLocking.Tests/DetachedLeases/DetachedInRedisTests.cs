@@ -22,7 +22,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Redis_has_the_verifier_of_a_handle_and_its_token_and_not_its_secret()
+    public async Task Redis_stores_the_verifier_and_token_of_a_handle_but_not_its_secret()
     {
         var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithPatience())
             .DetachAsync(Long).WithPatience();
@@ -34,7 +34,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Who_waits_in_the_process_that_detached_goes_on_waiting_and_is_let_in_when_another_releases()
+    public async Task Waiter_in_the_detaching_process_acquires_the_lock_when_another_process_releases_the_handle()
     {
         var lease = await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = _peer.Locks.Mutex("document:42").AcquireAsync(Long).AsTask();
@@ -49,7 +49,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_transaction_can_depend_on_a_lease_that_came_from_a_handle()
+    public async Task Transaction_can_be_guarded_by_a_lease_obtained_from_a_handle()
     {
         var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
         await using var lease = await _others.Locks.Attach(handle).HoldAsync().WithPatience();
@@ -63,7 +63,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task An_hour_of_TTL_is_an_hour_and_nobody_renews_it(string kind)
+    public async Task Detached_lease_uses_the_requested_TTL_and_is_not_renewed_automatically(string kind)
     {
         var handle = await (await _peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience())
             .DetachAsync(TimeSpan.FromHours(1)).WithPatience();
@@ -73,13 +73,13 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < first, "the remaining time decreases");
         (await _others.Locks.Attach(handle).RenewAsync().WithPatience()).ShouldBeTrue();
 
-        (await _others.Locks.RivalOf(kind, "document:42").TryAcquireAsync()).ShouldBeNull();
+        (await _others.Locks.ConflictingLock(kind, "document:42").TryAcquireAsync()).ShouldBeNull();
         (await _others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
-    public async Task A_writer_that_was_a_reader_before_is_detached_as_a_writer()
+    public async Task Upgraded_reader_is_detached_as_a_writer()
     {
         var reader = await _peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();

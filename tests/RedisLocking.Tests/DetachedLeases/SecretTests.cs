@@ -10,7 +10,7 @@ public sealed class SecretTests
 {
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task No_log_says_what_a_handle_is_made_of(string kind)
+    public async Task Logs_do_not_contain_the_handle_or_its_secret(string kind)
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Trace);

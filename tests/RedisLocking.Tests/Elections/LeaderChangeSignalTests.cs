@@ -11,7 +11,7 @@ namespace RedisLocking.Tests.Elections;
 public sealed class LeaderChangeSignalTests(RedisServerFixture redis)
 {
     [Fact]
-    public async Task The_end_of_a_signal_ends_what_waits_for_it()
+    public async Task Disposing_the_signal_completes_a_pending_wait()
     {
         var clock = new MonotonicClock(TimeProvider.System);
         await using var connection = RedisConnection.To(redis.Server.ConnectionString, clock, NullLogger.Instance);

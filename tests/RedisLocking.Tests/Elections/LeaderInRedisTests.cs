@@ -17,7 +17,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     private string Leader => Lock + ":leader";
 
     [Fact]
-    public async Task A_leader_is_a_lock_and_a_hash_beside_it_that_names_its_lease()
+    public async Task Leader_is_stored_as_a_lock_and_a_hash_that_identifies_its_lease()
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithPatience();
@@ -31,7 +31,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Nothing_is_left_of_who_resigned()
+    public async Task Resigning_removes_the_keys_of_the_leader()
     {
         await using var locks = Open();
         await (await locks.Election("billing").CampaignAsync("server-1").WithPatience()).DisposeAsync();
@@ -41,7 +41,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
 
     // The next renewal isn't due for 20 minutes.
     [Fact]
-    public async Task A_leader_whose_key_is_deleted_is_told_long_before_a_third_of_its_TTL()
+    public async Task Leader_whose_key_is_deleted_detects_the_loss_before_its_next_renewal()
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithPatience();
@@ -54,7 +54,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     // A guarded transaction watches the key, so modifying the key would abort the transaction.
     [Fact]
     [Tier.System]
-    public async Task Looking_whether_a_leader_still_has_its_key_does_not_touch_the_key()
+    public async Task Leadership_check_does_not_modify_the_lock_key()
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithPatience();
@@ -92,7 +92,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task What_an_earlier_leader_proclaimed_is_not_the_next_ones()
+    public async Task Value_of_a_previous_leader_is_not_attributed_to_the_next_holder()
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithPatience();
@@ -102,7 +102,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Without_the_lock_the_value_means_nothing()
+    public async Task Leader_value_is_ignored_when_the_lock_key_is_missing()
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithPatience();
@@ -128,14 +128,14 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task What_was_proclaimed_under_a_handle_stays_over_an_earlier_call_that_arrives_late()
+    public async Task Value_proclaimed_through_a_handle_is_not_overwritten_by_a_delayed_earlier_call()
     {
         await using var locks = Open();
         var handle = await (await locks.Election("billing").CampaignAsync("1").WithPatience()).DetachAsync().WithPatience();
         var leadership = (IDetachedLeadership)locks.Attach(handle);
 
         // One process reserves a revision and times out before its proclamation arrives. Another process then proclaims a value.
-        var number = (await Server.CliAsync("EVAL", ElectionScripts.Number.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number;
+        var number = (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number;
         (await leadership.ProclaimAsync("3").WithPatience()).ShouldBeTrue();
         await Server.CliAsync(
             "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", $"{number}", "2", "30000");
@@ -144,14 +144,14 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_value_that_was_lost_beside_its_leadership_is_proclaimed_anew()
+    public async Task Leader_can_proclaim_again_after_its_stored_value_is_lost()
     {
         await using var locks = Open();
         var handle = await (await locks.Election("billing").CampaignAsync("1").WithPatience()).DetachAsync().WithPatience();
         var leadership = (IDetachedLeadership)locks.Attach(handle);
         await Server.CliAsync("DEL", Leader);
 
-        (await Server.CliAsync("EVAL", ElectionScripts.Number.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number.ShouldBe(1);
+        (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
         (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeInRange(1, 60_000);
         (await leadership.ProclaimAsync("2").WithPatience()).ShouldBeTrue();
@@ -161,20 +161,20 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_key_that_is_no_proclamation_is_told_and_left_alone()
+    public async Task Campaign_fails_and_leaves_a_leader_key_with_foreign_data_unchanged()
     {
         await using var locks = Open();
         await Server.CliAsync("SET", Leader, "mine");
 
-        var refused = await Should.ThrowAsync<LockUnavailableException>(() => locks.Election("billing").CampaignAsync("a").WithPatience());
+        var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.Election("billing").CampaignAsync("a").WithPatience());
 
-        refused.Message.ShouldContain("is kept in something that this version did not write");
+        exception.Message.ShouldContain("is kept in something that this version did not write");
         (await Server.CliAsync("GET", Leader)).Text.ShouldBe("mine");
         (await Server.CliAsync("EXISTS", Lock)).Number.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_lock_that_was_passed_within_the_process_is_a_lease_of_its_own_in_Redis()
+    public async Task Leadership_passed_within_the_process_gets_a_separate_lease_in_Redis()
     {
         await using var locks = Open();
         var first = await locks.Election("billing").CampaignAsync("first").WithPatience();

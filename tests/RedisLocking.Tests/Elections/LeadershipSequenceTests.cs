@@ -8,51 +8,51 @@ public sealed class LeadershipSequenceTests
     private readonly LeadershipSequence _sequence = new();
 
     [Fact]
-    public void Look_FirstTime_IsToldWhateverItSees()
+    public void First_observation_is_always_reported()
     {
-        new LeadershipSequence().Look(null).ShouldBe(new LeadershipChange(null, null));
-        new LeadershipSequence().Look(Leader(7)).ShouldBe(new LeadershipChange(Leader(7).Leader, null));
+        new LeadershipSequence().Update(null).ShouldBe(new LeadershipChange(null, null));
+        new LeadershipSequence().Update(Leader(7)).ShouldBe(new LeadershipChange(Leader(7).Leader, null));
     }
 
     [Fact]
-    public void Look_TheSameAgain_TellsNothing()
+    public void Unchanged_observation_is_not_reported()
     {
-        _sequence.Look(Leader(7));
-        _sequence.Look(Leader(7)).ShouldBeNull();
-        _sequence.Look(null).ShouldNotBeNull();
-        _sequence.Look(null).ShouldBeNull();
+        _sequence.Update(Leader(7));
+        _sequence.Update(Leader(7)).ShouldBeNull();
+        _sequence.Update(null).ShouldNotBeNull();
+        _sequence.Update(null).ShouldBeNull();
     }
 
     [Fact]
-    public void Look_AnotherValueOfTheSameLeader_IsTold() => Tell(Leader(7), Leader(7, "ready", 2)).ShouldBe(["7", "7 ready"]);
+    public void New_value_of_the_same_leader_is_reported() => GetChanges(Leader(7), Leader(7, "ready", 2)).ShouldBe(["7", "7 ready"]);
 
     [Fact]
-    public void Look_TheSameValueProclaimedAgain_TellsNothing() => Tell(Leader(7), Leader(7, "", 2)).ShouldBe(["7"]);
+    public void Same_value_proclaimed_again_is_not_reported() => GetChanges(Leader(7), Leader(7, "", 2)).ShouldBe(["7"]);
 
     [Fact]
-    public void Look_ALeaderThatWasSuperseded_IsNobody() => Tell(Leader(7), Leader(9), Leader(7), Leader(7)).ShouldBe(["7", "9", "-"]);
+    public void Superseded_leader_is_reported_as_no_leader() => GetChanges(Leader(7), Leader(9), Leader(7), Leader(7)).ShouldBe(["7", "9", "-"]);
 
     [Fact]
-    public void Look_ALeaderThatWasSupersededWhileNobodyLed_TellsNothing() => Tell(Leader(9), null, Leader(7)).ShouldBe(["9", "-"]);
+    public void Superseded_leader_is_not_reported_while_there_is_no_leader() => GetChanges(Leader(9), null, Leader(7)).ShouldBe(["9", "-"]);
 
     [Fact]
-    public void Look_AnEarlierValueOfTheSameLeader_TellsNothing() => Tell(Leader(7, "a", 2), Leader(7, "b", 3), Leader(7, "a", 2)).ShouldBe(["7 a", "7 b"]);
+    public void Older_value_of_the_same_leader_is_not_reported() => GetChanges(Leader(7, "a", 2), Leader(7, "b", 3), Leader(7, "a", 2)).ShouldBe(["7 a", "7 b"]);
 
     [Fact]
-    public void Look_TheSameLeaderAfterNobody_IsToldAgain() => Tell(Leader(7), null, Leader(7)).ShouldBe(["7", "-", "7"]);
+    public void Same_leader_is_reported_again_after_a_period_without_a_leader() => GetChanges(Leader(7), null, Leader(7)).ShouldBe(["7", "-", "7"]);
 
     [Fact]
-    public void Look_EachChange_SaysWhatWasToldBefore()
+    public void Each_change_includes_the_previously_reported_leader()
     {
-        _sequence.Look(Leader(7));
-        _sequence.Look(Leader(9))!.Previous.ShouldBe(Leader(7).Leader);
-        _sequence.Look(null)!.Previous.ShouldBe(Leader(9).Leader);
-        _sequence.Look(Leader(11))!.Previous.ShouldBeNull();
+        _sequence.Update(Leader(7));
+        _sequence.Update(Leader(9))!.Previous.ShouldBe(Leader(7).Leader);
+        _sequence.Update(null)!.Previous.ShouldBe(Leader(9).Leader);
+        _sequence.Update(Leader(11))!.Previous.ShouldBeNull();
     }
 
     // After failovers, states can be observed in any order. The reported leader must never be older than one that was already reported.
     [Fact]
-    public void Look_AnythingInAnyOrder_NeverTellsWhatIsOlder()
+    public void Observations_in_any_order_never_report_an_older_leader()
     {
         var random = new Random(20261122);
         for (var run = 0; run < 1_000; run++)
@@ -61,10 +61,10 @@ public sealed class LeadershipSequenceTests
             var newest = (Token: 0L, Revision: 0L);
             LeaderInfo? last = null;
             var first = true;
-            for (var look = 0; look < 30; look++)
+            for (var step = 0; step < 30; step++)
             {
                 var seen = random.Next(4) == 0 ? null : Leader(random.Next(1, 6), $"{random.Next(3)}", random.Next(1, 4));
-                if (sequence.Look(seen) is not { } change)
+                if (sequence.Update(seen) is not { } change)
                     continue;
 
                 change.Previous.ShouldBe(last);
@@ -82,7 +82,7 @@ public sealed class LeadershipSequenceTests
     private static Proclamation Leader(long token, string value = "", long revision = 1) =>
         new(new LeaderInfo(value, new FencingToken(token), DateTimeOffset.UnixEpoch), revision);
 
-    private IEnumerable<string> Tell(params Proclamation?[] looks) =>
-        [.. looks.Select(_sequence.Look).OfType<LeadershipChange>()
+    private IEnumerable<string> GetChanges(params Proclamation?[] observations) =>
+        [.. observations.Select(_sequence.Update).OfType<LeadershipChange>()
             .Select(change => change.Leader is { } leader ? $"{leader.FencingToken} {leader.Value}".TrimEnd() : "-")];
 }

@@ -34,7 +34,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task A_thousand_observers_cost_what_one_does()
+    public async Task A_thousand_observers_make_as_few_Redis_calls_as_one()
     {
         var first = await ObserveAsync("a");
         var calls = _proxy.ScriptCalls;
@@ -48,7 +48,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         {
             await LeadSilentlyAsync($"{round}");
             if (round % 2 == 0)
-                await TellAsync();
+                await NotifyAsync();
             else
                 _time.Advance(Interval);
             (await Task.WhenAll(all.Select(NextAsync))).ShouldAllBe(value => value == $"{round}");
@@ -61,10 +61,10 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task An_observer_that_joins_during_a_look_does_not_get_its_older_state()
+    public async Task Observer_that_joins_during_a_read_does_not_receive_the_stale_result()
     {
         await using var early = await ObserveAsync("a");
-        await HoldLookAsync();
+        await HoldReadReplyAsync();
         await LeadSilentlyAsync("b");
 
         var late = ObserveAsync("b");
@@ -77,13 +77,13 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task An_error_ends_all_observers_except_one_that_joined_after_its_look()
+    public async Task Read_error_fails_all_observers_except_one_that_joined_after_the_read_started()
     {
         await using var waiting = await ObserveAsync("a");
         await using var slow = await ObserveAsync("a");
         var next = NextAsync(waiting);
         await Server.CliAsync("SET", Lock, "v1/other/1/random/1");
-        await HoldLookAsync();
+        await HoldReadReplyAsync();
         await Server.CliAsync("DEL", Lock);
 
         var late = ObserveAsync(null);
@@ -98,10 +98,10 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task An_observer_that_joins_after_the_last_has_left_during_a_look_is_served()
+    public async Task Observer_that_joins_after_the_last_one_left_during_a_read_receives_changes()
     {
         var leaving = await ObserveAsync("a");
-        await HoldLookAsync();
+        await HoldReadReplyAsync();
         await leaving.DisposeAsync().AsTask().WithPatience();
         await LeadSilentlyAsync("b");
 
@@ -110,31 +110,31 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
         await using var joined = await late;
         await LeadSilentlyAsync("c");
-        await TellAsync();
+        await NotifyAsync();
         (await NextAsync(joined)).ShouldBe("c");
     }
 
     [Fact]
-    public async Task An_observer_that_joins_while_the_subscription_ends_gets_messages()
+    public async Task Observer_that_joins_while_the_subscription_is_closing_receives_notifications()
     {
         for (var round = 0; round < 200; round++)
         {
             await using var observer = await ObserveAsync(round == 0 ? "a" : $"{round - 1}");
             await LeadSilentlyAsync($"{round}");
-            await TellAsync();
+            await NotifyAsync();
             (await NextAsync(observer)).ShouldBe($"{round}");
         }
     }
 
     [Fact]
-    public async Task A_slow_observer_delays_no_other_and_gets_the_last_state()
+    public async Task Slow_observer_does_not_delay_others_and_receives_the_latest_state()
     {
         await using var slow = await ObserveAsync("a");
         await using var fast = await ObserveAsync("a");
         foreach (var value in (string[])["b", "c", "d"])
         {
             await LeadSilentlyAsync(value);
-            await TellAsync();
+            await NotifyAsync();
             (await NextAsync(fast)).ShouldBe(value);
         }
 
@@ -153,27 +153,27 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await LeadSilentlyAsync("b");
         await using var fast = await ObserveAsync("b");
         await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
-        await TellAsync();
+        await NotifyAsync();
         await Eventually.BecomesTrueAsync(() => _log.Count("is unknown now") == 1, "the failed read was logged");
 
         var next = NextAsync(slow);
         next.IsCompleted.ShouldBeFalse();
         await Server.CliAsync("ACL", "SETUSER", "default", "+evalsha");
-        await TellAsync();
+        await NotifyAsync();
 
         (await next).ShouldBe("b");
     }
 
     [Fact]
     [Tier.System]
-    public async Task The_end_of_the_provider_reaches_all_observers_during_a_look()
+    public async Task Disposing_the_provider_during_a_read_fails_all_observers()
     {
         await using var waiting = await ObserveAsync("a");
         await using var slow = await ObserveAsync("a");
         await LeadSilentlyAsync("b");
-        await TellAsync();
+        await NotifyAsync();
         (await NextAsync(waiting)).ShouldBe("b");
-        await HoldLookAsync();
+        await HoldReadReplyAsync();
         Task[] ending = [NextAsync(waiting), ObserveAsync("b")];
 
         _locks.Dispose();
@@ -184,10 +184,10 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task The_first_observer_can_cancel_without_the_others_and_leaves_nothing_of_its_flow()
+    public async Task Canceling_the_first_observer_does_not_affect_the_others_or_retain_its_async_flow()
     {
         using var stop = new CancellationTokenSource();
-        var (ofFlow, ended) = await Task.Run(async () =>
+        var (flowState, ended) = await Task.Run(async () =>
         {
             var local = new AsyncLocal<object> { Value = new() };
             var first = _locks.Election("billing").ObserveAsync(stop.Token).GetAsyncEnumerator();
@@ -200,16 +200,16 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
         (await ended).ShouldBeTrue();
         await LeadSilentlyAsync("b");
-        await TellAsync();
+        await NotifyAsync();
         (await NextAsync(second)).ShouldBe("b");
-        await CollectedAsync(ofFlow);
+        await CollectedAsync(flowState);
 
         static async Task<bool> IsCancelledAsync(IAsyncEnumerator<LeadershipChange> observer) =>
             await Record.ExceptionAsync(() => NextAsync(observer)) is OperationCanceledException;
     }
 
     [Fact]
-    public async Task Nothing_is_left_when_the_last_observer_has_gone()
+    public async Task Resources_are_released_when_the_last_observer_leaves()
     {
         var name = await Task.Run(async () =>
         {
@@ -257,17 +257,17 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await Server.CliAsync("HSET", Lock + ":leader", "id", Id, "token", "5", "since", "1", "revision", "1", "value", value);
     }
 
-    private Task<RedisReply> TellAsync() => Server.CliAsync("PUBLISH", Channel, "v1");
+    private Task<RedisReply> NotifyAsync() => Server.CliAsync("PUBLISH", Channel, "v1");
 
     /// <summary>Completes when Redis has executed a read whose reply the proxy is holding back.</summary>
-    private async Task HoldLookAsync()
+    private async Task HoldReadReplyAsync()
     {
         // Replies arrive in order, so after this call none of the counted reads is still in flight.
-        var looks = await CallsAsync("evalsha") + 1;
+        var reads = await CallsAsync("evalsha") + 1;
         await _locks.Election("other").GetLeaderAsync().WithPatience();
         _proxy.HoldReplies();
         _time.Advance(Interval);
-        await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > looks, "Redis has executed the read");
+        await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > reads, "Redis has executed the read");
     }
 
     private async Task<int> CallsAsync(string command) =>

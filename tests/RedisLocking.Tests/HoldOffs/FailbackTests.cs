@@ -22,39 +22,39 @@ public sealed class FailbackTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_server_that_is_promoted_again_grants_nothing_until_the_time_has_passed(bool isOtherAsked)
+    public async Task Server_that_is_promoted_again_grants_no_locks_until_the_hold_off_expires(bool isOtherServerUsed)
     {
         await using var locks = Open(_a);
         await locks.InitializeAsync().WithPatience();
         await TakeOverAsync(_b, from: _a);
         await using var forgotten = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        if (isOtherAsked)
-            await HeldOffAsync(_b);
+        if (isOtherServerUsed)
+            await ShouldBeHeldOffAsync(_b);
 
         await TakeOverAsync(_a, from: _b);
 
-        await HeldOffAsync(_a);
+        await ShouldBeHeldOffAsync(_a);
         (await _a.CliAsync("EXISTS", "locks:token:member")).Number.ShouldBe(0, "earlier releases look only at this key");
-        await MakeTimePassAsync(_a);
-        await GrantsAsync(_a);
-        await GrantsAsync(_a);
+        await ExpireHoldOffAsync(_a);
+        await AcquireAndReleaseAsync(_a);
+        await AcquireAndReleaseAsync(_a);
     }
 
     [Fact]
-    public async Task A_hold_off_from_before_the_failover_does_not_count()
+    public async Task Hold_off_that_expired_before_the_failover_does_not_apply_after_the_failback()
     {
-        await HeldOffAsync(_a);
-        await MakeTimePassAsync(_a);
+        await ShouldBeHeldOffAsync(_a);
+        await ExpireHoldOffAsync(_a);
         await TakeOverAsync(_b, from: _a);
-        await GrantsAsync(_a);
+        await AcquireAndReleaseAsync(_a);
 
         await TakeOverAsync(_a, from: _b);
 
-        await HeldOffAsync(_a);
+        await ShouldBeHeldOffAsync(_a);
     }
 
     [Fact]
-    public async Task A_new_replication_id_without_a_promotion_stops_no_grants()
+    public async Task New_replication_ID_without_a_promotion_does_not_start_a_hold_off()
     {
         await TakeOverAsync(_a, from: _b);
         await using var locks = Open(_a);
@@ -63,27 +63,27 @@ public sealed class FailbackTests : IAsyncLifetime
 
         await _a.CliAsync("CONFIG", "SET", "repl-backlog-ttl", "1");
         await Eventually.BecomesTrueAsync(async () => await ReplicationAsync(_a, "master_replid") != promoted, "the backlog is freed");
-        await GrantsAsync(_a);
+        await AcquireAndReleaseAsync(_a);
 
         var freed = await ReplicationAsync(_a, "master_replid");
         await FollowAsync(_b, _a);
         (await ReplicationAsync(_a, "master_replid")).ShouldNotBe(freed);
-        await GrantsAsync(_a);
+        await AcquireAndReleaseAsync(_a);
     }
 
     [Fact]
-    public async Task A_promoted_server_that_an_earlier_release_has_admitted_goes_on_granting()
+    public async Task Promoted_server_that_an_earlier_release_admitted_continues_to_grant_locks()
     {
         await TakeOverAsync(_a, from: _b);
         var run = RedisInfo.Fields(await _a.CliAsync("INFO", "server"))["run_id"];
         await _a.CliAsync("MSET", "locks:token", "5", "locks:token:member", run);
 
-        await GrantsAsync(_a);
+        await AcquireAndReleaseAsync(_a);
 
         (await _a.CliAsync("GET", "locks:token:member")).Text.ShouldBe(run);
         await TakeOverAsync(_b, from: _a);
         await TakeOverAsync(_a, from: _b);
-        await HeldOffAsync(_a);
+        await ShouldBeHeldOffAsync(_a);
     }
 
     private static async Task TakeOverAsync(RedisServer server, RedisServer from)
@@ -105,13 +105,13 @@ public sealed class FailbackTests : IAsyncLifetime
     private static async Task<string> ReplicationAsync(RedisServer server, string field) =>
         RedisInfo.Fields(await server.CliAsync("INFO", "replication"))[field];
 
-    private static async Task MakeTimePassAsync(RedisServer server) =>
+    private static async Task ExpireHoldOffAsync(RedisServer server) =>
         await server.CliAsync("SET", "locks:token:held-off", (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/')[0] + "/0");
 
-    private static async Task HeldOffAsync(RedisServer server) =>
-        (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(server))).Message.ShouldContain("grants nothing for another");
+    private static async Task ShouldBeHeldOffAsync(RedisServer server) =>
+        (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(server))).Message.ShouldContain("grants nothing for another");
 
-    private static async Task GrantsAsync(RedisServer server)
+    private static async Task AcquireAndReleaseAsync(RedisServer server)
     {
         await using var locks = Open(server);
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.HoldOffs;
 public sealed class PromotedServerTests
 {
     [Fact]
-    public async Task A_promoted_server_has_what_was_acknowledged_and_grants_nothing_until_the_time_has_passed()
+    public async Task Promoted_server_keeps_acknowledged_locks_and_grants_none_during_the_hold_off()
     {
         await using var servers = await RedisWithSentinels.StartAsync();
         await using var locks = Open(servers, replicaAcks: 2);

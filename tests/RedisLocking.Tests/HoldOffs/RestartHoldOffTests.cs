@@ -13,33 +13,33 @@ public sealed class RestartHoldOffTests
 
     [Fact]
     [Tier.System]
-    public async Task A_server_that_nobody_has_used_yet_is_held_off_once()
+    public async Task Unused_server_is_held_off_once()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server, TimeSpan.FromSeconds(2));
 
-        foreach (var one in EveryKind(locks))
-            (await Should.ThrowAsync<LockUnavailableException>(() => one.TryAcquireAsync().WithPatience())).Message.ShouldContain("grants nothing for another");
+        foreach (var distributedLock in EveryKind(locks))
+            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithPatience())).Message.ShouldContain("grants nothing for another");
 
-        await GrantsAsync(locks);
-        foreach (var one in EveryKind(locks))
-            await (await one.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await UntilGrantingAsync(locks);
+        foreach (var distributedLock in EveryKind(locks))
+            await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
         (await server.KeysAsync()).ShouldBe(["locks:token", "locks:token:member", "locks:token:promotion"]);
     }
 
     [Fact]
-    public async Task A_server_that_is_said_to_be_new_grants_at_once()
+    public async Task Initialized_server_grants_locks_immediately()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
         await locks.InitializeAsync().WithPatience();
 
-        foreach (var one in EveryKind(locks))
-            await (await one.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        foreach (var distributedLock in EveryKind(locks))
+            await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
     }
 
     [Fact]
-    public async Task A_server_that_is_held_off_still_downgrades_and_takes_locks_away()
+    public async Task Held_off_server_still_allows_downgrades_and_forced_releases()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
@@ -51,11 +51,11 @@ public sealed class RestartHoldOffTests
         (await locks.Administration.ForceReleaseAsync("job").WithPatience()).ShouldNotBeNull();
         (await locks.Administration.ForceReleaseAsync("catalog").WithPatience()).ShouldNotBeNull();
 
-        await HeldOffAsync(locks);
+        await ShouldBeHeldOffAsync(locks);
     }
 
     [Fact]
-    public async Task Without_the_option_there_is_nothing_to_initialize_and_no_key_more()
+    public async Task Without_RestartHoldOff_initialization_writes_no_keys()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
@@ -68,7 +68,7 @@ public sealed class RestartHoldOffTests
 
     [Fact]
     [Tier.System]
-    public async Task A_server_that_restarts_without_its_data_grants_nothing_until_the_time_has_passed()
+    public async Task Server_that_restarts_without_its_data_grants_no_locks_during_the_hold_off()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
@@ -76,17 +76,17 @@ public sealed class RestartHoldOffTests
         await server.RestartAsync();
 
         await using var others = Open(server);
-        await HeldOffAsync(others);
-        await HeldOffAsync(others, "another");
+        await ShouldBeHeldOffAsync(others);
+        await ShouldBeHeldOffAsync(others, "another");
         await before.Lost.CancelledAsync();
 
-        await MakeTimePassAsync(server);
+        await ExpireHoldOffAsync(server);
         await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 
     [Fact]
-    public async Task A_server_that_is_emptied_grants_nothing_until_the_time_has_passed()
+    public async Task Flushed_server_grants_no_locks_during_the_hold_off()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
@@ -94,16 +94,16 @@ public sealed class RestartHoldOffTests
         await server.CliAsync("FLUSHALL");
 
         await using var others = Open(server);
-        await HeldOffAsync(others);
+        await ShouldBeHeldOffAsync(others);
 
-        await MakeTimePassAsync(server);
+        await ExpireHoldOffAsync(server);
         await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 
     [Fact]
     [Tier.System]
-    public async Task After_a_restart_with_data_what_is_held_is_renewed_checked_and_released_and_nothing_is_granted()
+    public async Task After_a_restart_with_data_existing_leases_work_but_no_new_lock_is_granted()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
@@ -113,32 +113,32 @@ public sealed class RestartHoldOffTests
         await server.RestartAsync();
 
         await using var others = Open(server);
-        await HeldOffAsync(others, "another");
+        await ShouldBeHeldOffAsync(others, "another");
         (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
         (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
         (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await HeldOffAsync(others, "order:42");
-        await HeldOffAsync(others, "document:42");
+        await ShouldBeHeldOffAsync(others, "order:42");
+        await ShouldBeHeldOffAsync(others, "document:42");
 
-        await MakeTimePassAsync(server);
+        await ExpireHoldOffAsync(server);
         await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
     [Fact]
     [Tier.System]
-    public async Task After_a_restart_with_data_a_release_hands_the_lock_to_nobody_until_the_time_has_passed()
+    public async Task After_a_restart_with_data_a_release_does_not_hand_off_the_lock_during_the_hold_off()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
         await using var others = Open(server);
-        foreach (var (held, asked) in
+        foreach (var (held, requested) in
             (IEnumerable<(IDistributedLock, IDistributedLock)>)[(locks.Mutex("a"), others.Mutex("a")), (locks.WriteLock("b"), others.ReadLock("b"))])
         {
             var key = $"locks:{{{held.Name}}}";
             var holder = await held.AcquireAsync(TimeSpan.Zero).WithPatience();
-            var waiting = asked.AcquireAsync(Long).AsTask();
+            var waiting = requested.AcquireAsync(Long).AsTask();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZCARD", $"{key}:queue")).Number == 1, "it waits");
             await server.RestartAsync();
 
@@ -147,7 +147,7 @@ public sealed class RestartHoldOffTests
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:token:held-off")).Number == 1, "the server is held off");
             (await server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
             waiting.IsCompletedSuccessfully.ShouldBeFalse();
-            await MakeTimePassAsync(server);
+            await ExpireHoldOffAsync(server);
             await waiting.ContinueWith(_ => { }, TaskScheduler.Default).WithPatience();
             if (waiting.IsCompletedSuccessfully)
                 await (await waiting).DisposeAsync();
@@ -158,7 +158,7 @@ public sealed class RestartHoldOffTests
     }
 
     [Fact]
-    public async Task A_TTL_above_the_hold_off_is_refused_wherever_it_is_said()
+    public async Task TTL_greater_than_RestartHoldOff_is_rejected_wherever_it_is_specified()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
@@ -172,8 +172,8 @@ public sealed class RestartHoldOffTests
             () => locks.WriteLock("a", tooLong),
             () => locks.Semaphore("a", 2, tooLong),
         ];
-        foreach (var ask in factories)
-            Should.Throw<ArgumentException>(ask).Message.ShouldContain("RestartHoldOff");
+        foreach (var createLock in factories)
+            Should.Throw<ArgumentException>(createLock).Message.ShouldContain("RestartHoldOff");
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Should.ThrowAsync<ArgumentException>(() => lease.DetachAsync(TimeSpan.FromHours(1)).WithPatience())).Message.ShouldContain("RestartHoldOff");
         lease.ThrowIfLost();
@@ -185,11 +185,11 @@ public sealed class RestartHoldOffTests
     private static IDistributedLock[] EveryKind(RedisLockProvider locks) =>
         [locks.Mutex("a"), locks.ReadLock("b"), locks.WriteLock("c"), locks.Semaphore("d", 2), locks.AllOf("e", "f")];
 
-    private static async Task HeldOffAsync(RedisLockProvider locks, string name = "order:42") =>
+    private static async Task ShouldBeHeldOffAsync(RedisLockProvider locks, string name = "order:42") =>
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithPatience()))
             .Message.ShouldContain("grants nothing for another");
 
-    private static Task GrantsAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
+    private static Task UntilGrantingAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
         async () =>
         {
             try
@@ -208,15 +208,15 @@ public sealed class RestartHoldOffTests
     [InlineData(ConnectionFailureType.InternalFailure, true)]
     [InlineData(ConnectionFailureType.SocketClosed, false)]
     [NotOnGarnet]
-    public async Task Initializing_repeats_a_call_only_if_the_client_failed_to_write_it(ConnectionFailureType failure, bool isRepeated)
+    public async Task InitializeAsync_retries_a_call_only_if_the_client_failed_to_write_it(ConnectionFailureType failure, bool isRetried)
     {
         await using var server = await RedisServer.StartAsync();
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{server.Endpoint},connectTimeout=60000,asyncTimeout=60000");
         var failuresLeft = 0;
         var failing = UnreliableClient.Around(client, async call =>
         {
-            var answer = await call;
-            return Interlocked.Decrement(ref failuresLeft) < 0 ? answer : throw new RedisConnectionException(failure, "Failed");
+            var reply = await call;
+            return Interlocked.Decrement(ref failuresLeft) < 0 ? reply : throw new RedisConnectionException(failure, "Failed");
         });
         await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = Patience.ForCall });
         await locks.InitializeAsync().WithPatience();
@@ -225,11 +225,11 @@ public sealed class RestartHoldOffTests
         var thrown = await Record.ExceptionAsync(() => locks.InitializeAsync().WithPatience());
 
         thrown?.ShouldBeOfType<LockUnavailableException>();
-        (thrown is null).ShouldBe(isRepeated);
+        (thrown is null).ShouldBe(isRetried);
     }
 
     /// <summary>Simulates the end of the hold-off by moving its stored expiration time into the past.</summary>
-    private static async Task MakeTimePassAsync(RedisServer server)
+    private static async Task ExpireHoldOffAsync(RedisServer server)
     {
         var mark = (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/');
         long.Parse(mark[1], CultureInfo.InvariantCulture).ShouldBeGreaterThan(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());

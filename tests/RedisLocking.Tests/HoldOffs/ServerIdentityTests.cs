@@ -12,8 +12,8 @@ namespace RedisLocking.Tests.HoldOffs;
 [Tier.System]
 public sealed class ServerIdentityTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Length = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan AnswerTimeout = Patience.ForCall;
+    private static readonly TimeSpan HoldOffDuration = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ReplyTimeout = Patience.ForCall;
 
     private VendorRedis _redis = null!;
     private RedisLockProvider _locks = null!;
@@ -25,7 +25,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         _redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud, withReplicas: true);
         _locks = Open(_redis.ConnectionString);
         await _locks.InitializeAsync().WithPatience();
-        await GrantsAsync(_locks);
+        await AcquireAndReleaseAsync(_locks);
     }
 
     public async ValueTask DisposeAsync()
@@ -35,42 +35,42 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restart_with_the_data_is_noticed()
+    public async Task Restart_with_data_starts_a_hold_off()
     {
         await RestartWithDataAsync();
 
-        await HeldOffAsync();
+        await ShouldBeHeldOffAsync();
     }
 
     [Fact]
-    public async Task A_failover_and_a_failback_are_noticed()
+    public async Task Failover_and_failback_start_a_hold_off()
     {
         await _redis.FailOverAsync();
         await _redis.FailOverAsync();
 
-        await HeldOffAsync();
+        await ShouldBeHeldOffAsync();
     }
 
     [Fact]
-    public async Task The_marks_are_those_that_a_script_with_INFO_writes()
+    public async Task Membership_markers_match_those_written_by_a_script_that_can_call_INFO()
     {
         await using var direct = Open(Server.ConnectionString);
 
-        await GrantsAsync(direct);
-        await GrantsAsync(_locks);
+        await AcquireAndReleaseAsync(direct);
+        await AcquireAndReleaseAsync(_locks);
     }
 
     [Fact]
-    public async Task A_grant_does_not_count_if_the_server_restarts_between_INFO_and_the_script()
+    public async Task Acquisition_fails_if_the_server_restarts_between_INFO_and_the_script()
     {
         var clock = new MonotonicClock(TimeProvider.System);
         await using var connection = RedisConnection.To(_redis.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
-        var client = await runner.OpenAsync(clock.Now + AnswerTimeout);
-        var script = RedisScript.LoadGranting(Length, "Mutexes/acquire.lua");
+        var client = await runner.OpenAsync(clock.Now + ReplyTimeout);
+        var script = RedisScript.LoadGranting(HoldOffDuration, "Mutexes/acquire.lua");
 
         var failure = await Should.ThrowAsync<StoreFailure>(
-            () => runner.Identity.RunAsync(client, "locks:token", [60_000, 1, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * AnswerTimeout)));
+            () => runner.Identity.RunAsync(client, "locks:token", [60_000, 1, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * ReplyTimeout)));
 
         (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number.ShouldBe(1, "the script took the server for a member");
         failure.Message.ShouldContain("restarted or promoted during the call");
@@ -78,22 +78,22 @@ public sealed class ServerIdentityTests : IAsyncLifetime
 
         async Task<RedisResult> SendAsync(RedisValue[] arguments)
         {
-            if (runner.Identity.IsReadOutside)
+            if (runner.Identity.IsReadByClient)
                 await RestartWithDataAsync();
             await Eventually.BecomesTrueAsync(
                 () => client.GetDatabase().PingAsync().ContinueWith(ping => ping.Exception is null, TaskScheduler.Default), "the client is connected");
-            return await client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script, ["locks:token", "locks:{order:42}"], arguments));
+            return await client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, ["locks:token", "locks:{order:42}"], arguments));
         }
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_grant_whose_answer_is_lost_was_not_checked_and_is_given_back(bool isDetached)
+    public async Task Unverified_acquisition_whose_reply_is_lost_is_released(bool isDetached)
     {
         await using var network = TcpProxy.Start(_redis.Port);
         await using var locks = Open(network.Endpoint);
-        await GrantsAsync(locks);
+        await AcquireAndReleaseAsync(locks);
         var cut = network.CutAfterNextRequestContaining("run_id:");
 
         await Should.ThrowAsync<LockUnavailableException>(async () =>
@@ -111,7 +111,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     [Theory]
     [InlineData("redis_version:7.4.0")]
     [InlineData("run_id:0000000000000000000000000000000000000000")]
-    public async Task A_server_that_tells_no_run_id_is_refused(string info)
+    public async Task Server_that_reports_no_run_ID_is_rejected(string info)
     {
         var clock = new MonotonicClock(TimeProvider.System);
         var client = Substitute.For<IConnectionMultiplexer>();
@@ -120,15 +120,15 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         server.IsConnected.Returns(true);
         server.ExecuteAsync("INFO").ReturnsForAnyArgs(RedisResult.Create((RedisValue)info));
         var runner = new ScriptRunner(RedisConnection.Of(client, clock, NullLogger.Instance), new KeySpace("locks"), clock);
-        var withoutInfo = RedisScript.LoadGranting(Length, "HoldOffs/firstuse.lua");
+        var withoutInfo = RedisScript.LoadGranting(HoldOffDuration, "HoldOffs/firstuse.lua");
         await using var real = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString);
 
         var failure = await Should.ThrowAsync<StoreFailure>(() => runner.Identity.RunAsync(
             client,
             "locks:token",
             [],
-            arguments => real.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(withoutInfo, ["locks:token"], arguments)),
-            clock.Now + AnswerTimeout));
+            arguments => real.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(withoutInfo, ["locks:token"], arguments)),
+            clock.Now + ReplyTimeout));
 
         failure.Message.ShouldContain("INFO has no run_id");
     }
@@ -139,15 +139,15 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         await Server.RestartAsync();
     }
 
-    private async Task HeldOffAsync()
+    private async Task ShouldBeHeldOffAsync()
     {
         await using var locks = Open(_redis.ConnectionString);
-        (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(locks))).Message.ShouldContain("grants nothing for another");
+        (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(locks))).Message.ShouldContain("grants nothing for another");
     }
 
-    private static async Task GrantsAsync(RedisLockProvider locks) =>
+    private static async Task AcquireAndReleaseAsync(RedisLockProvider locks) =>
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
 
     private static RedisLockProvider Open(string connectionString) =>
-        Providers.Open(connectionString, options => (options.RestartHoldOff, options.Ttl, options.OperationDeadline) = (Length, Length, AnswerTimeout));
+        Providers.Open(connectionString, options => (options.RestartHoldOff, options.Ttl, options.OperationDeadline) = (HoldOffDuration, HoldOffDuration, ReplyTimeout));
 }

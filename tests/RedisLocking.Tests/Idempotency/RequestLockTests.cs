@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Idempotency;
 public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private static readonly byte[] Content = [1], Answer = [0, 255];
+    private static readonly byte[] Content = [1], Response = [0, 255];
     private static readonly RecordToBegin[] Records = [new("key", Content, Day), new("own", Content, Day)];
 
     private readonly string _prefix = Providers.NewPrefix();
@@ -37,7 +37,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task It_finds_and_leaves_the_records_that_separate_calls_do(int seed)
+    public async Task Combined_call_reads_and_writes_the_same_records_as_separate_calls(int seed)
     {
         var random = new Random(seed);
         for (var step = 0; step < 100; step++)
@@ -60,7 +60,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
                 if (lease is null || random.Next(5) > 0)
                     continue;
                 foreach (var name in (LockName[])[record.Name, model])
-                    await _others.Answers.KeepAsync(new(name, lease.FencingToken, record.Request, Answer, Day));
+                    await _others.Answers.KeepAsync(new(name, lease.FencingToken, record.Request, Response, Day));
             }
         }
 
@@ -68,7 +68,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_lock_and_the_records_have_their_own_lifetimes()
+    public async Task Lock_and_records_have_separate_lifetimes()
     {
         await using var lease = (await TryAsync(Records)).Lease.ShouldNotBeNull();
 
@@ -78,7 +78,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_waiter_has_read_before_its_wait_does_not_count()
+    public async Task Records_read_before_a_wait_are_discarded()
     {
         var holder = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
         var waiting = TryAsync(Records, wait: Patience.ForWork);
@@ -91,9 +91,9 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_lock_of_another_provider_is_taken_without_the_records()
+    public async Task Lock_of_another_provider_is_acquired_without_the_records()
     {
-        var attempt = await ((IAnswersBesideLocks)_locks.Answers).TryAcquireAsync(_others.Mutex("key"), Records, TimeSpan.Zero, CancellationToken.None);
+        var attempt = await ((ILockingResponseStore)_locks.Answers).TryAcquireAsync(_others.Mutex("key"), Records, TimeSpan.Zero, CancellationToken.None);
 
         await using var lease = attempt.Lease.ShouldNotBeNull();
         attempt.Records.ShouldBeNull();
@@ -104,7 +104,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     [InlineData("{key}")]
     [InlineData("{own}:answer")]
     [NotOnGarnet]
-    public async Task A_key_with_other_data_is_an_outage_and_nothing_is_written(string key)
+    public async Task Key_with_foreign_data_fails_the_call_and_nothing_is_written(string key)
     {
         await redis.Server.CliAsync("SET", $"{_prefix}:{key}", "other data");
 
@@ -115,7 +115,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 
     [Fact]
     [Tier.System]
-    public async Task After_a_lost_answer_the_request_has_its_lock_and_can_begin_again()
+    public async Task After_a_lost_reply_the_request_holds_its_lock_and_can_begin_the_record_again()
     {
         var cut = _network.CutAfterNextRequestContaining(":answer");
 
@@ -129,7 +129,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 
     [Fact]
     [Tier.System]
-    public async Task A_late_call_does_not_take_the_records_from_the_next_request()
+    public async Task Delayed_call_does_not_take_over_the_records_of_the_next_request()
     {
         var late = _network.DetainNextRequestContaining(":answer");
         await Should.ThrowAsync<LockUnavailableException>(() => TryAsync(Records));
@@ -138,7 +138,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 
         await late.DeliverAsync().WithPatience();
 
-        (await _others.Answers.KeepAsync(new("key", next.FencingToken, Content, Answer, Day))).ShouldBeTrue();
+        (await _others.Answers.KeepAsync(new("key", next.FencingToken, Content, Response, Day))).ShouldBeTrue();
     }
 
     private static string Describe(AnswerRecord? record) =>
@@ -148,5 +148,5 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         Providers.Open(server, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall));
 
     private Task<KeyAttempt> TryAsync(RecordToBegin[] records, string key = "key", TimeSpan wait = default) =>
-        ((IAnswersBesideLocks)_locks.Answers).TryAcquireAsync(_locks.Mutex(key), records, wait, CancellationToken.None).WithPatience();
+        ((ILockingResponseStore)_locks.Answers).TryAcquireAsync(_locks.Mutex(key), records, wait, CancellationToken.None).WithPatience();
 }

@@ -15,7 +15,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     private TcpProxy _network = null!;
     private RedisLockProvider _locks = null!;
 
-    private IJobRecords Records => JobRecords.Of(_locks);
+    private IJobRecords Records => JobRecords.From(_locks);
 
     public override async ValueTask InitializeAsync()
     {
@@ -31,7 +31,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Redis_refuses_the_completion_of_a_holder_that_does_not_know_of_its_loss()
+    public async Task Redis_rejects_the_completion_of_a_holder_that_has_not_detected_its_loss()
     {
         var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Lock));
 
@@ -42,12 +42,12 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task A_beginning_and_a_completion_that_lose_their_answers_count_once()
+    public async Task Start_and_completion_whose_replies_are_lost_are_recorded_once()
     {
         var lease = await AcquireAsync();
 
         var cut = _network.CutAfterNextRequestContaining(Record);
-        (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithPatience()).ShouldBe(JobStart.Of(1));
+        (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithPatience()).ShouldBe(JobStart.Started(1));
         await cut.WithPatience();
         cut = _network.CutAfterNextRequestContaining(Record);
         (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
@@ -59,17 +59,17 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Late_calls_change_nothing_after_the_lock_has_passed_on_inside_the_process()
+    public async Task Delayed_calls_change_nothing_after_the_lock_is_passed_within_the_process()
     {
         var mutex = _locks.Mutex("report");
         var first = await OutsideOfTheFlow.RunAsync(() => mutex.AcquireAsync(TimeSpan.Zero).AsTask());
-        await Records.BeginAsync(JobLease.Of(first), Monday, 3, scheduler: null, default);
+        await Records.BeginAsync(JobLease.From(first), Monday, 3, scheduler: null, default);
         var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await first.ReleaseAsync();
-        var late = JobLease.Of(first);
-        var second = JobLease.Of(await waiting.WithPatience());
+        var late = JobLease.From(first);
+        var second = JobLease.From(await waiting.WithPatience());
         second.LeaseId.ShouldBe(late.LeaseId + ".1");
-        (await Records.BeginAsync(second, Monday, 3, scheduler: null, default)).ShouldBe(JobStart.Of(2));
+        (await Records.BeginAsync(second, Monday, 3, scheduler: null, default)).ShouldBe(JobStart.Started(2));
 
         await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, 3, scheduler: null, default).AsTask());
         (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
@@ -81,7 +81,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_repeated_cancellation_takes_back_one_attempt()
+    public async Task Duplicate_cancellation_reverts_only_one_attempt()
     {
         await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Monday, (_, _) => throw new IOException()));
         var lease = await AcquireAsync();
@@ -94,7 +94,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_completion_does_not_need_the_beginning_that_a_failover_has_lost()
+    public async Task Completion_succeeds_when_a_failover_lost_the_start_record()
     {
         (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Record)).WithPatience()).ShouldBe(JobOutcome.Completed);
 
@@ -104,27 +104,27 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_call_outlasts_a_failed_read_and_a_failed_beginning_and_counts_one_attempt()
+    public async Task Job_survives_a_failed_read_and_a_failed_start_and_counts_one_attempt()
     {
         await Server.CliAsync("ACL", "SETUSER", "default", "-hmget");
         var call = _locks.Job("report", new() { MaxAttempts = 1 }).RunOnceAsync(Monday, (_, _) => Task.CompletedTask);
-        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || await RefusalsAsync() >= 3, "the read and two starts have failed");
+        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || await CountRejectionsAsync() >= 3, "the read and two starts have failed");
 
         await Server.CliAsync("ACL", "SETUSER", "default", "+hmget");
 
         (await call.WithPatience()).ShouldBe(JobOutcome.Completed);
 
-        async Task<long> RefusalsAsync() => (await Server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
+        async Task<long> CountRejectionsAsync() => (await Server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
     }
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_Redis_that_became_full_during_the_run_records_its_completion() =>
+    public async Task Completion_is_recorded_when_Redis_reaches_its_memory_limit_during_the_run() =>
         (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience())
             .ShouldBe(JobOutcome.Completed);
 
     [Fact]
-    public async Task What_a_job_stores_does_not_grow_with_its_runs_and_ends_after_400_days()
+    public async Task Job_record_does_not_grow_with_the_number_of_runs_and_expires_after_400_days()
     {
         var job = _locks.Job("report");
         await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask).WithPatience();
@@ -140,7 +140,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
             ((await Server.CliAsync("KEYS", Lock + "*")).Items.Count, (await Server.CliAsync("HGETALL", Record)).Texts.Sum(text => text!.Length));
     }
 
-    private async Task<JobLease> AcquireAsync() => JobLease.Of(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience());
+    private async Task<JobLease> AcquireAsync() => JobLease.From(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience());
 
     private Task<JobStatus> StatusAsync() => Records.ReadAsync("report", default).WithPatience();
 }

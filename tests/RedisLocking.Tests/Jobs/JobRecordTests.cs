@@ -34,7 +34,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_record_of_version_1_opens_whole_and_keeps_its_fields_in_version_2()
+    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_2()
     {
         await Server.CliAsync("HMSET", Record, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
@@ -50,7 +50,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task An_attempt_after_a_rollback_is_not_taken_for_one_of_the_last_scheduler()
+    public async Task Attempt_after_a_rollback_is_not_attributed_to_the_last_scheduler()
     {
         await Job.RecordSchedulerAsync(Monday).AsTask().WithPatience();
         await Job.RunOnceAsync(Monday, Succeed).WithPatience();
@@ -62,7 +62,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_later_version_keeps_its_number_and_may_add_lines()
+    public async Task Record_of_a_later_version_keeps_its_version_number_and_can_have_extra_lines()
     {
         await Server.CliAsync("HMSET", Record, "version", "3", "scheduler", "Shop\n\n\nmore");
 
@@ -74,7 +74,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_call_whose_occurrence_another_application_has_taken_warns_whether_it_came_late_or_has_waited()
+    public async Task Call_warns_when_another_application_started_the_occurrence_whether_or_not_it_waited()
     {
         var billing = _locks.Job("report", new() { Scheduler = new("Billing") });
         Task<JobOutcome> waiting = null!;

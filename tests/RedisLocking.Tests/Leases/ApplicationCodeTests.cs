@@ -43,10 +43,10 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
 
         for (var renewal = 0; renewal < 5; renewal++)
         {
-            var until = lease.Hold.Until;
+            var until = lease.Entry.ExpiresAt;
             await AdvanceAsync((Ttl / 3) + TimeSpan.FromSeconds(1));
-            await Eventually.BecomesTrueAsync(() => lease.Hold.Until > until, "the lease was renewed");
-            await Eventually.BecomesTrueAsync(() => !lease.Hold.IsRenewing, "the next renewal is scheduled");
+            await Eventually.BecomesTrueAsync(() => lease.Entry.ExpiresAt > until, "the lease was renewed");
+            await Eventually.BecomesTrueAsync(() => !lease.Entry.IsRenewing, "the next renewal is scheduled");
         }
 
         lease.ThrowIfLost();
@@ -57,7 +57,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     [Theory]
     [InlineData(false, 200)]
     [InlineData(true, 20_000)]
-    public async Task Every_holder_is_told_in_time_while_the_logger_and_the_metrics_listener_block(bool inSession, int count)
+    public async Task Every_holder_is_notified_of_a_loss_in_time_while_the_logger_and_the_metrics_listener_block(bool inSession, int count)
     {
         var session = inSession ? await _locks.OpenSessionAsync().WithPatience() : null;
         var lost = await HoldAsync(count, name => session?.Mutex(name) ?? _locks.Mutex(name));
@@ -74,7 +74,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_caller_that_is_stuck_in_the_metrics_listener_does_not_hold_up_the_timer()
+    public async Task Caller_that_is_blocked_in_the_metrics_listener_does_not_delay_the_timer()
     {
         var lost = await HoldAsync(1, _ => _locks.Mutex("job"));
         _network.HoldRequests();
@@ -88,11 +88,11 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Callbacks_that_block_hold_up_no_token_of_another_lease()
+    public async Task Blocking_Lost_callbacks_do_not_delay_the_callbacks_of_other_leases()
     {
         var unblock = new TaskCompletionSource();
         var lost = await HoldAsync(200, name => _locks.Mutex(name));
-        var told = lost.Where((_, index) => index % 10 != 0).Select(token => token.CancelledAsync()).ToArray();
+        var notified = lost.Where((_, index) => index % 10 != 0).Select(token => token.CancelledAsync()).ToArray();
         foreach (var token in lost.Where((_, index) => index % 10 == 0))
             token.Register(unblock.Task.Wait);
         _network.HoldRequests();
@@ -101,7 +101,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
             await AdvanceAsync(Ttl);
 
             lost.ShouldAllBe(token => token.IsCancellationRequested);
-            await Task.WhenAll(told);
+            await Task.WhenAll(notified);
         }
         finally
         {
@@ -110,7 +110,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_logger_and_a_metrics_listener_that_throw_fail_no_call()
+    public async Task Throwing_logger_and_metrics_listener_do_not_fail_any_call()
     {
         _application.Throw();
 
@@ -122,7 +122,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_holders_of_a_session_are_told_before_its_locks_are_freed()
+    public async Task Session_holders_are_notified_before_the_session_locks_are_released()
     {
         var session = await _locks.OpenSessionAsync().WithPatience();
         var lost = await HoldAsync(100, name => session.Mutex(name));
@@ -137,8 +137,8 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
         (await closing.WithPatience()).ShouldBeTrue();
     }
 
-    private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> lockOf) =>
-        Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await lockOf($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithPatience();
+    private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await createLock($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithPatience();
 
     // Timers fire on the thread that advances the clock, which would hang if they called application code.
     private Task AdvanceAsync(TimeSpan by) => Task.Run(() => _time.Advance(by)).WithPatience();

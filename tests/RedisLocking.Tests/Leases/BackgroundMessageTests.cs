@@ -13,7 +13,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_message_ends_before_Redis_has_its_release()
+    public async Task Message_handling_completes_before_Redis_receives_the_release()
     {
         await using var network = TcpProxy.Start(redis.Server.Port);
         await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall));
@@ -25,7 +25,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_policy_that_aborts_still_waits_for_the_answer()
+    public async Task Abort_policy_still_waits_for_the_reply_to_the_release()
     {
         await using var locks = Providers.Open(redis.Server, options => options.KeyPrefix = _prefix);
 

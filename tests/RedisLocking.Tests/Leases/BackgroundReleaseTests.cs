@@ -19,10 +19,10 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     private const string Name = "order:42";
     private const string Key = "locks:{order:42}";
 
-    private static readonly RedisScript[] Overtaking =
+    private static readonly RedisScript[] OvertakingScripts =
     [
-        MutexScripts.All.Acquire, PermitScripts.All.Acquire, PermitScripts.All.Ask,
-        ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.Look, JointScripts.Acquire,
+        MutexScripts.All.Acquire, PermitScripts.All.Acquire, PermitScripts.All.Poll,
+        ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.ReadLeader, JointScripts.Acquire,
         AdministrationScripts.Inspect,
     ];
 
@@ -52,17 +52,17 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Disposal_does_not_wait_and_ReleaseAsync_still_gets_the_answer(string kind)
+    public async Task Disposal_does_not_wait_and_ReleaseAsync_still_returns_the_result(string kind)
     {
-        var lease = (await TryTakeAsync(kind))!;
+        var lease = (await TryAcquireAsync(kind))!;
         _network.HoldRequests();
 
         lease.DisposeAsync().AsTask().IsCompletedSuccessfully.ShouldBeTrue();
 
-        var answer = lease.ReleaseAsync().AsTask();
-        answer.IsCompleted.ShouldBeFalse();
+        var release = lease.ReleaseAsync().AsTask();
+        release.IsCompleted.ShouldBeFalse();
         _network.PassRequests();
-        (await answer.WithPatience()).ShouldBeTrue();
+        (await release.WithPatience()).ShouldBeTrue();
         (await Server.KeysAsync()).ShouldNotContain(Key);
     }
 
@@ -70,12 +70,12 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [InlineData(false, null, false)]
     [InlineData(false, true, true)]
     [InlineData(true, false, false)]
-    public async Task The_option_is_off_by_default_and_a_lock_overrides_its_provider(bool ofProvider, bool? ofLock, bool expected)
+    public async Task ReleaseInBackground_is_off_by_default_and_the_lock_option_overrides_the_provider_option(bool providerOption, bool? lockOption, bool expected)
     {
-        await using var locks = ofProvider
+        await using var locks = providerOption
             ? Open(inBackground: true)
             : Providers.Open(_network.Endpoint, options => options.OperationDeadline = Patience.ForCall);
-        var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = ofLock }).AcquireAsync(TimeSpan.Zero);
+        var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = lockOption }).AcquireAsync(TimeSpan.Zero);
         _network.HoldRequests();
 
         lease.DisposeAsync().AsTask().IsCompleted.ShouldBe(expected);
@@ -87,15 +87,15 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [InlineData("mutex")]
     [InlineData("semaphore")]
     [InlineData("writer")]
-    public async Task The_next_acquire_of_the_same_lock_is_sent_before_the_release_is_answered(string kind)
+    public async Task Next_acquire_of_the_same_lock_is_sent_before_the_reply_to_the_release_arrives(string kind)
     {
-        await (await TryTakeAsync(kind))!.ReleaseAsync();
-        var lease = (await TryTakeAsync(kind))!;
+        await (await TryAcquireAsync(kind))!.ReleaseAsync();
+        var lease = (await TryAcquireAsync(kind))!;
         var before = _network.ScriptCalls;
         _network.HoldReplies();
 
         await lease.DisposeAsync();
-        var next = TryTakeAsync(kind);
+        var next = TryAcquireAsync(kind);
 
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= before + 2, "both calls are sent");
         _network.PassReplies();
@@ -114,19 +114,19 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [InlineData("mutex", "all of")]
     [InlineData("all of", "mutex")]
     [InlineData("mutex", "detached")]
-    public async Task A_caller_that_overtakes_the_release_is_not_refused(string first, string second)
+    public async Task TryAcquireAsync_that_overtakes_a_background_release_succeeds(string first, string second)
     {
-        var lease = (await TryTakeAsync(first))!;
+        var lease = (await TryAcquireAsync(first))!;
 
-        var next = await OvertakeAsync(lease, () => TryTakeAsync(second));
+        var next = await OvertakeAsync(lease, () => TryAcquireAsync(second));
 
         next.ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task A_caller_that_throws_for_a_conflict_is_not_refused_either()
+    public async Task AcquireAsync_that_overtakes_a_background_release_succeeds()
     {
-        var lease = (await TryTakeAsync("mutex"))!;
+        var lease = (await TryAcquireAsync("mutex"))!;
 
         var next = await OvertakeAsync(lease, () => _locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).AsTask());
 
@@ -135,7 +135,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_caller_never_has_its_next_permit_beside_the_disposed_one()
+    public async Task Caller_never_holds_its_next_permit_together_with_the_disposed_one()
     {
         var semaphore = _locks.Semaphore(Name, 2);
 
@@ -150,7 +150,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Workers_that_never_need_more_than_there_is_are_never_refused()
+    public async Task Workers_that_never_exceed_the_capacity_of_a_lock_never_get_a_conflict()
     {
         const int Workers = 8;
 
@@ -171,30 +171,30 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_disposed_reader_does_not_refuse_an_upgrade()
+    public async Task Disposed_reader_does_not_block_an_upgrade()
     {
-        var staying = (await TryTakeAsync("reader"))!;
-        var leaving = (await TryTakeAsync("reader"))!;
+        var staying = (await TryAcquireAsync("reader"))!;
+        var leaving = (await TryAcquireAsync("reader"))!;
 
         (await OvertakeAsync(leaving, () => staying.TryUpgradeAsync(TimeSpan.Zero).AsTask())).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task The_process_no_longer_finds_the_holder_or_the_leader()
+    public async Task Queries_from_the_same_process_do_not_find_a_disposed_holder_or_leader()
     {
-        (await OvertakeAsync((await TryTakeAsync("mutex"))!, () => _locks.Administration.FindAsync(Name).AsTask())).ShouldBeNull();
-        (await OvertakeAsync((await TryTakeAsync("leader"))!, () => _locks.Election(Name).GetLeaderAsync().AsTask())).ShouldBeNull();
+        (await OvertakeAsync((await TryAcquireAsync("mutex"))!, () => _locks.Administration.FindAsync(Name).AsTask())).ShouldBeNull();
+        (await OvertakeAsync((await TryAcquireAsync("leader"))!, () => _locks.Election(Name).GetLeaderAsync().AsTask())).ShouldBeNull();
 
         await using var changes = _locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
-        (await OvertakeAsync((await TryTakeAsync("leader"))!, () => changes.MoveNextAsync().AsTask())).ShouldBeTrue();
+        (await OvertakeAsync((await TryAcquireAsync("leader"))!, () => changes.MoveNextAsync().AsTask())).ShouldBeTrue();
         changes.Current.Leader.ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_waiter_of_another_process_keeps_its_turn()
+    public async Task Waiter_in_another_process_keeps_its_turn_after_a_background_release()
     {
         await using var other = await Waiting.Peer.OpenAsync(Server);
-        var lease = (await TryTakeAsync("mutex"))!;
+        var lease = (await TryAcquireAsync("mutex"))!;
         var wait = OutsideOfTheFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
 
@@ -205,7 +205,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_loss_that_only_the_answer_reveals_is_logged_and_counted()
+    public async Task Loss_that_only_the_release_reply_reveals_is_logged_and_counted()
     {
         await _locks.Mutex(Name).RunAsync((_, _) => Server.CliAsync("DEL", Key));
 
@@ -214,7 +214,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task RunAsync_does_not_wait_for_the_answer_and_still_throws_for_a_known_loss()
+    public async Task RunAsync_does_not_wait_for_the_release_reply_and_still_throws_for_a_known_loss()
     {
         await _locks.AllOf("a", "b").RunAsync((_, _) => Task.Run(_network.HoldRequests, CancellationToken.None)).WithPatience();
         Releases("released").ShouldBe(0);
@@ -230,7 +230,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_failed_release_is_logged_counted_and_swept()
     {
-        var lease = (await TryTakeAsync("mutex"))!;
+        var lease = (await TryAcquireAsync("mutex"))!;
         _network.DetainNextRequestContaining(lease.LeaseId);
 
         await lease.DisposeAsync();
@@ -243,9 +243,9 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Closing_the_provider_waits_for_open_releases(bool isSynchronous)
+    public async Task Closing_the_provider_waits_for_pending_releases(bool isSynchronous)
     {
-        var lease = (await TryTakeAsync("mutex"))!;
+        var lease = (await TryAcquireAsync("mutex"))!;
         await Server.CliAsync("SCRIPT", "FLUSH"); // The release needs a second call.
         _network.HoldRequests();
         await lease.DisposeAsync();
@@ -259,14 +259,14 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Beyond_the_limit_of_open_releases_disposal_waits()
+    public async Task Disposal_waits_when_the_limit_of_pending_releases_is_reached()
     {
-        var leases = await Task.WhenAll(Enumerable.Range(0, BackgroundReleases.MostOpen + 1).Select(number => TryTakeAsync("mutex", $"order:{number}")));
+        var leases = await Task.WhenAll(Enumerable.Range(0, BackgroundReleases.MaxPending + 1).Select(number => TryAcquireAsync("mutex", $"order:{number}")));
         _network.HoldRequests();
 
         var disposals = leases.Select(lease => lease!.DisposeAsync().AsTask()).ToList();
 
-        disposals.FindIndex(disposal => !disposal.IsCompleted).ShouldBe(BackgroundReleases.MostOpen);
+        disposals.FindIndex(disposal => !disposal.IsCompleted).ShouldBe(BackgroundReleases.MaxPending);
         _network.PassRequests();
         await disposals[^1].WithPatience();
     }
@@ -274,8 +274,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_lease_that_a_handle_or_a_transaction_depends_on_waits_for_its_release()
     {
-        var attached = (await TryTakeAsync("detached"))!;
-        var pinned = (RedisLease)(await TryTakeAsync("mutex", "other"))!;
+        var attached = (await TryAcquireAsync("detached"))!;
+        var pinned = (RedisLease)(await TryAcquireAsync("mutex", "other"))!;
         await pinned.PinAsync();
         _network.HoldRequests();
 
@@ -289,7 +289,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     private async Task<T> OvertakeAsync<T>(ILockLease lease, Func<Task<T>> call)
     {
         await Server.CliAsync("SCRIPT", "FLUSH");
-        foreach (var script in Overtaking)
+        foreach (var script in OvertakingScripts)
             await Server.CliAsync("SCRIPT", "LOAD", script.Text);
         _network.HoldRequests();
         await lease.DisposeAsync();
@@ -299,7 +299,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         return await called.WithPatience();
     }
 
-    private async Task<ILockLease?> TryTakeAsync(string kind, string name = Name) => kind switch
+    private async Task<ILockLease?> TryAcquireAsync(string kind, string name = Name) => kind switch
     {
         "mutex" => await _locks.Mutex(name).TryAcquireAsync(),
         "reader" => await _locks.ReadLock(name).TryAcquireAsync(),

@@ -12,7 +12,7 @@ public sealed class BlockedThreadPoolTests
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(8);
 
     [Fact]
-    public async Task With_a_client_of_its_own_a_provider_renews_leases_and_tells_losses_while_every_pool_thread_is_blocked()
+    public async Task Provider_with_a_library_managed_client_renews_leases_and_signals_losses_while_the_thread_pool_is_blocked()
     {
         await using var server = await RedisServer.StartAsync();
         await using var worker = await StartAsync(server, "own");
@@ -28,7 +28,7 @@ public sealed class BlockedThreadPoolTests
     }
 
     [Fact]
-    public async Task With_a_client_that_needs_the_thread_pool_a_holder_knows_its_loss_before_the_next_one_is_granted_the_lock()
+    public async Task Holder_whose_client_needs_the_thread_pool_detects_its_loss_before_the_next_caller_acquires_the_lock()
     {
         await using var server = await RedisServer.StartAsync();
         await using var worker = await StartAsync(server, "given");

@@ -27,7 +27,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     public async ValueTask DisposeAsync() => await _connection!.CloseAsync();
 
     [Fact]
-    public async Task While_the_lease_lasts_the_transaction_is_executed()
+    public async Task Guarded_transaction_executes_while_the_lease_is_valid()
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
@@ -42,19 +42,19 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_transaction_on_another_logical_database_is_refused()
+    public async Task GuardAsync_rejects_a_transaction_on_another_logical_database()
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
 
-        var refused = await Should.ThrowAsync<ArgumentException>(() => lease.GuardAsync(_connection!.GetDatabase(3).CreateTransaction()).WithPatience());
+        var exception = await Should.ThrowAsync<ArgumentException>(() => lease.GuardAsync(_connection!.GetDatabase(3).CreateTransaction()).WithPatience());
 
-        refused.Message.ShouldContain("in the logical database 0 of its server, and the transaction is in 3");
+        exception.Message.ShouldContain("in the logical database 0 of its server, and the transaction is in 3");
     }
 
     // A holder that blocked inside the client would delay the replies to all other calls.
     [Fact]
-    public async Task What_awaits_the_guard_does_not_go_on_inside_of_the_client()
+    public async Task GuardAsync_continuation_does_not_run_inside_the_Redis_client()
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
@@ -71,7 +71,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task When_the_lock_was_deleted_nothing_of_the_transaction_is_done()
+    public async Task Guarded_transaction_is_aborted_when_the_lock_key_was_deleted()
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
@@ -84,7 +84,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task When_somebody_else_has_the_lock_nothing_of_the_transaction_is_done()
+    public async Task Guarded_transaction_is_aborted_when_another_caller_holds_the_lock()
     {
         await using var locks = Open();
         await using var others = Open();
@@ -101,7 +101,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task Guarding_finds_out_that_the_lock_is_gone_and_says_so_to_all_who_look()
+    public async Task GuardAsync_detects_a_lost_lock_and_signals_Lost()
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
@@ -115,7 +115,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_lease_that_was_released_guards_nothing()
+    public async Task Released_lease_cannot_guard_a_transaction()
     {
         await using var locks = Open();
         var lease = await AcquireAsync(locks);
@@ -127,7 +127,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task Waiters_that_come_before_or_after_the_guard_do_not_disturb_it()
+    public async Task Waiters_that_arrive_before_or_after_the_guard_do_not_abort_the_transaction()
     {
         await using var locks = Open();
         await using var others = Open();
@@ -138,7 +138,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await Server.UntilQueuedAsync(Key);
         var transaction = await BeginAsync(lease);
         var after = more.Mutex("order:42").AcquireAsync(Long, leave.Token).AsTask();
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
 
         (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
 
@@ -148,13 +148,13 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task Each_of_many_transactions_is_executed_while_waiters_come_and_go()
+    public async Task Every_guarded_transaction_executes_while_waiters_join_and_leave_the_queue()
     {
         await using var locks = Open();
         await using var others = Open();
         await using var lease = await AcquireAsync(locks);
         using var done = new CancellationTokenSource();
-        var coming = ComeAndGoAsync(others, done.Token);
+        var coming = WaitRepeatedlyAsync(others, done.Token);
 
         for (var round = 0; round < 200; round++)
             (await (await BeginAsync(lease)).ExecuteAsync().WithPatience()).ShouldBeTrue($"round {round}");
@@ -181,7 +181,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_lease_that_came_from_a_waiter_of_this_process_guards_too()
+    public async Task Lease_that_was_passed_within_the_process_can_guard_a_transaction()
     {
         await using var locks = Open();
         var first = await AcquireAsync(locks);
@@ -194,7 +194,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_transaction_that_is_executed_after_renewals_depends_on_the_lease_as_well()
+    public async Task Guarded_transaction_executes_after_the_lease_is_renewed()
     {
         await using var locks = Open(TimeSpan.FromSeconds(3));
         await using var lease = await AcquireAsync(locks);
@@ -206,7 +206,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task Guarding_does_not_prolong_the_longest_hold()
+    public async Task GuardAsync_does_not_extend_MaxHold()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) })
@@ -229,13 +229,13 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_lease_of_several_locks_guards_with_each_of_them()
+    public async Task Composite_lease_guards_a_transaction_with_each_of_its_locks()
     {
         await using var locks = Open();
-        await using var one = await AcquireAsync(locks);
+        await using var first = await AcquireAsync(locks);
         await using var other = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
         var both = Substitute.For<ILockLease>();
-        both.Parts.Returns([one, other]);
+        both.Parts.Returns([first, other]);
         (await (await BeginAsync(both)).ExecuteAsync().WithPatience()).ShouldBeTrue();
 
         var transaction = await BeginAsync(both);
@@ -245,19 +245,19 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     }
 
     [Fact]
-    public void GuardAsync_LeaseThatIsNotInRedis_SaysSo()
+    public void GuardAsync_throws_for_a_lease_that_is_not_a_Redis_lease()
     {
         var lease = Substitute.For<ILockLease>();
         lease.Name.Returns(new LockName("order:42"));
 
-        var refused = Should.Throw<ArgumentException>(() => { _ = lease.GuardAsync(Database.CreateTransaction()); });
+        var exception = Should.Throw<ArgumentException>(() => { _ = lease.GuardAsync(Database.CreateTransaction()); });
 
-        refused.ParamName.ShouldBe("lease");
-        refused.Message.ShouldContain("order:42");
+        exception.ParamName.ShouldBe("lease");
+        exception.Message.ShouldContain("order:42");
     }
 
     [Fact]
-    public async Task GuardAsync_RedisDoesNotAnswer_SaysThatNobodyKnows()
+    public async Task GuardAsync_throws_LockUnavailableException_when_Redis_does_not_respond()
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(8));
@@ -295,7 +295,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     private async Task<long> TtlAsync() => (await Server.CliAsync("PTTL", Key)).Number;
 
     /// <summary>Repeatedly waits for the lock and times out, and returns the number of attempts.</summary>
-    private static async Task<int> ComeAndGoAsync(RedisLockProvider locks, CancellationToken done)
+    private static async Task<int> WaitRepeatedlyAsync(RedisLockProvider locks, CancellationToken done)
     {
         for (var times = 0; ; times++)
         {

@@ -11,7 +11,7 @@ namespace RedisLocking.Tests.Leases;
 
 /// <summary>Tests calls that reach Redis after the holder they were intended for has changed.</summary>
 [Tier.Redis]
-public sealed class LatePacketTests : UnansweredTests
+public sealed class LatePacketTests : LostReplyTestBase
 {
     private const string Key = "locks:{job}";
 
@@ -25,7 +25,7 @@ public sealed class LatePacketTests : UnansweredTests
         await using var lease = kind == "leader"
             ? await Peer.Locks.Election("job").CampaignAsync("me").WithPatience()
             : await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var hold = ((RedisLease)lease).Hold;
+        var entry = ((RedisLease)lease).Entry;
         string[] call = kind switch
         {
             "mutex" => [MutexScripts.All.Renew.Text, "1", Key],
@@ -33,8 +33,8 @@ public sealed class LatePacketTests : UnansweredTests
             _ => [PermitScripts.All.Renew.Text, "1", Key],
         };
 
-        (await Server.CliAsync(["EVAL", .. call, "60000", hold.Id])).Text.ShouldEndWith("\u0001");
-        (await hold.Owner.PinAsync(hold, TimeSpan.FromMinutes(1)).WithPatience()).ShouldBeTrue();
+        (await Server.CliAsync(["EVAL", .. call, "60000", entry.Id])).Text.ShouldEndWith("\u0001");
+        (await entry.Owner.PinAsync(entry, TimeSpan.FromMinutes(1)).WithPatience()).ShouldBeTrue();
 
         var seen = await Others.Locks.Administration.FindAsync("job").WithPatience();
         (seen!.Holders.ShouldHaveSingleItem().ExpiresIn > Ttl / 2).ShouldBeTrue();
@@ -44,10 +44,10 @@ public sealed class LatePacketTests : UnansweredTests
     [Tier.System]
     [InlineData("mutex")]
     [InlineData("writer")]
-    public async Task A_forced_release_that_arrives_late_takes_the_lock_from_no_later_holder(string kind)
+    public async Task Delayed_forced_release_does_not_affect_a_later_holder(string kind)
     {
         var first = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var late = Peer.Network.DetainNextRequestContaining(HashOf(kind == "mutex" ? MutexScripts.All.Force : PermitScripts.All.Force));
+        var late = Peer.Network.DetainNextRequestContaining(GetHash(kind == "mutex" ? MutexScripts.All.Force : PermitScripts.All.Force));
         await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Administration.ForceReleaseAsync("job").WithPatience());
         await first.DisposeAsync();
         var next = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -59,29 +59,29 @@ public sealed class LatePacketTests : UnansweredTests
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_late_message_for_a_reader_takes_nothing_from_its_upgrade()
+    public async Task Delayed_handoff_message_for_a_reader_does_not_affect_its_upgrade()
     {
         var reader = await Peer.Locks.ReadLock("job").AcquireAsync(TimeSpan.Zero).WithPatience();
         var writer = await reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience();
         var before = await Server.ScriptsRunAsync();
 
         await Server.CliAsync("PUBLISH", Peer.WakeChannel, $"v1 {reader.FencingToken} 1000 {reader.LeaseId} {Key}");
-        await Server.UntilAskedAsync(before);
+        await Server.UntilScriptRunAsync(before);
 
         (await writer!.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_late_ask_removes_no_pin()
+    public async Task Delayed_poll_does_not_unpin_the_lock()
     {
         await using var lease = (RedisLease)await Peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.PinAsync().WithPatience();
 
         await Server.CliAsync(
-            "EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
+            "EVAL", MutexScripts.All.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
         (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
     }
 
-    private static string HashOf(RedisScript script) => Convert.ToHexStringLower(script.Hash);
+    private static string GetHash(RedisScript script) => Convert.ToHexStringLower(script.Hash);
 }

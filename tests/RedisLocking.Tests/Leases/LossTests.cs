@@ -14,16 +14,16 @@ public sealed class LossTests
     [Theory]
     [InlineData("stopped")]
     [InlineData("killed")]
-    public async Task Lost_fires_before_the_key_expires_when_the_server_is(string fate)
+    public async Task Lost_fires_before_the_key_expires_when_the_server_is_paused_or_killed(string failure)
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server, options => (options.Ttl, options.OperationDeadline) = (LongTtl, TimeSpan.FromSeconds(1)));
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30));
-        var asked = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         var left = TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", "locks:{order:42}")).Number);
         var lost = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = lease.Lost.Register(() => lost.SetResult(TimeProvider.System.GetElapsedTime(asked)));
-        if (fate == "stopped")
+        await using var registration = lease.Lost.Register(() => lost.SetResult(TimeProvider.System.GetElapsedTime(startedAt)));
+        if (failure == "stopped")
             server.Pause();
         else
             await server.KillAsync();
@@ -34,13 +34,13 @@ public sealed class LossTests
         }
         finally
         {
-            if (fate == "stopped")
+            if (failure == "stopped")
                 server.Resume();
         }
     }
 
     [Fact]
-    public async Task A_server_that_is_away_for_less_than_the_TTL_costs_no_lease()
+    public async Task Lease_survives_an_outage_that_is_shorter_than_the_TTL()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(
@@ -58,7 +58,7 @@ public sealed class LossTests
     }
 
     [Fact]
-    public async Task A_callback_of_Lost_that_blocks_delays_nobody_elses_lease()
+    public async Task Blocking_Lost_callback_does_not_delay_other_leases()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server);

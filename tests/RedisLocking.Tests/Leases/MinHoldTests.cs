@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.Leases;
 
 /// <summary>Verifies that the remainder of a minimum hold time is stored in Redis, and that lost, delayed, or duplicate calls don't change it.</summary>
 [Tier.Redis]
-public sealed class MinHoldTests : UnansweredTests
+public sealed class MinHoldTests : LostReplyTestBase
 {
     private const string Key = "locks:{job}";
     private const string Released = "/released-";
@@ -19,7 +19,7 @@ public sealed class MinHoldTests : UnansweredTests
 
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task Late_calls_under_the_id_of_the_lease_neither_stretch_nor_cut_the_rest(string kind)
+    public async Task Delayed_calls_with_the_lease_ID_do_not_change_the_MinHold_remainder(string kind)
     {
         var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
         await lease.DisposeAsync();
@@ -31,7 +31,7 @@ public sealed class MinHoldTests : UnansweredTests
         [
             [scripts.Renew.Text, "1", Key, hour, id],
             [scripts.Extend.Text, .. onLock, id, hour, "1"],
-            [scripts.LeaveAt.Text, .. onLock, id, "1000", "locks:wake:", LeaseIdText.Released(id), hour, "0"],
+            [scripts.ReleaseWithMinHold.Text, .. onLock, id, "1000", "locks:wake:", LeaseIdText.Released(id), hour, "0"],
             [scripts.Leave.Text, .. onLock, id, "1000", "locks:wake:"],
             [scripts.Release.Text, "3", "locks:token", Key, $"{Key}:queue", "1000", "locks:wake:", id],
         ];
@@ -39,7 +39,7 @@ public sealed class MinHoldTests : UnansweredTests
         foreach (var call in calls)
         {
             await Server.CliAsync(["EVAL", .. call]);
-            await ShouldKeepTheRestAsync();
+            await ShouldKeepRemainderAsync();
         }
     }
 
@@ -48,7 +48,7 @@ public sealed class MinHoldTests : UnansweredTests
     [InlineData("mutex", false)]
     [InlineData("permit", false)]
     [InlineData("mutex", true)]
-    public async Task A_release_that_is_lost_is_repeated_with_the_rest(string kind, bool isDetached)
+    public async Task Lost_release_is_retried_with_the_MinHold_remainder(string kind, bool isDetached)
     {
         var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
         var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithPatience()) : null;
@@ -56,25 +56,25 @@ public sealed class MinHoldTests : UnansweredTests
 
         await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithPatience());
 
-        await Eventually.BecomesTrueAsync(() => Peer.Locks.Sweeping == 0, "the release was retried");
-        await ShouldKeepTheRestAsync();
+        await Eventually.BecomesTrueAsync(() => Peer.Locks.SweepCount == 0, "the release was retried");
+        await ShouldKeepRemainderAsync();
         await lost.DeliverAsync().WithPatience();
-        await ShouldKeepTheRestAsync();
+        await ShouldKeepRemainderAsync();
     }
 
     [Fact]
-    public async Task It_outlasts_a_provider_that_is_closed_right_after_a_release_in_the_background()
+    public async Task MinHold_survives_closing_the_provider_right_after_a_background_release()
     {
         var locks = Providers.Open(Server, options => options.ReleaseInBackground = true);
         await locks.Mutex("job", TenMinutes).RunAsync((_, _) => Task.CompletedTask).WithPatience();
 
         await locks.DisposeAsync();
 
-        await ShouldKeepTheRestAsync();
+        await ShouldKeepRemainderAsync();
     }
 
     [Fact]
-    public async Task A_holder_that_releases_because_its_provider_closes_keeps_it()
+    public async Task MinHold_applies_when_the_holder_releases_because_its_provider_closes()
     {
         var locks = Providers.Open(Server);
         var lease = await locks.Mutex("job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -84,14 +84,14 @@ public sealed class MinHoldTests : UnansweredTests
         await lease.DisposeAsync();
 
         await closing.WithPatience();
-        await ShouldKeepTheRestAsync();
+        await ShouldKeepRemainderAsync();
     }
 
     [Theory]
     [InlineData("mutex")]
     [InlineData("permit")]
     [NotOnGarnet]
-    public async Task A_server_at_its_memory_limit_keeps_the_rest(string kind)
+    public async Task MinHold_applies_on_a_server_at_its_memory_limit(string kind)
     {
         var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
@@ -99,12 +99,12 @@ public sealed class MinHoldTests : UnansweredTests
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "0");
-        await ShouldKeepTheRestAsync();
+        await ShouldKeepRemainderAsync();
     }
 
     [Fact]
     [NotOnGarnet]
-    public async Task Several_locks_that_get_no_handle_keep_nothing()
+    public async Task MinHold_does_not_apply_when_detaching_multiple_locks_fails()
     {
         // Only detaching the permit needs ZSCORE, so Redis rejects it after both locks have been acquired.
         var both = Peer.Locks.AllOf(Peer.Locks.Mutex("job", TenMinutes), Peer.Locks.Semaphore("other", 1, TenMinutes));
@@ -118,7 +118,7 @@ public sealed class MinHoldTests : UnansweredTests
     }
 
     [Fact]
-    public async Task A_crash_would_free_the_lock_after_its_TTL()
+    public async Task MinHold_does_not_extend_the_TTL_of_a_held_lock()
     {
         await using var lease = await Peer.Locks.Mutex("job", TenMinutes with { Ttl = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -126,18 +126,18 @@ public sealed class MinHoldTests : UnansweredTests
     }
 
     [Fact]
-    public async Task A_token_that_is_ahead_of_the_clock_does_not_stretch_the_rest_of_a_handle()
+    public async Task Token_that_is_ahead_of_the_clock_does_not_extend_the_MinHold_of_a_handle()
     {
         await Server.CliAsync("SET", "locks:token", "8000000000000000");
         var handle = await Peer.Locks.Mutex("job", TenMinutes).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
 
         await Others.Locks.Attach(handle!).ReleaseAsync().WithPatience();
 
-        await ShouldKeepTheRestAsync();
+        await ShouldKeepRemainderAsync();
     }
 
     [Fact]
-    public async Task The_rest_of_a_permit_does_not_shorten_another_holder()
+    public async Task MinHold_of_a_permit_does_not_shorten_the_lease_of_another_holder()
     {
         await using var other = await Peer.Locks.Semaphore("job", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -147,7 +147,7 @@ public sealed class MinHoldTests : UnansweredTests
     }
 
     [Fact]
-    public async Task A_transaction_of_the_released_lease_is_not_executed()
+    public async Task Guarded_transaction_of_a_released_lease_is_not_executed_during_MinHold()
     {
         await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(
             $"{Server.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
@@ -161,11 +161,11 @@ public sealed class MinHoldTests : UnansweredTests
         (await transaction.ExecuteAsync()).ShouldBeFalse();
     }
 
-    private async Task ShouldKeepTheRestAsync()
+    private async Task ShouldKeepRemainderAsync()
     {
-        var rest = (await Others.Locks.Administration.FindAsync("job").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
-        rest.LeaseId.ShouldContain(Released);
-        rest.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(8), TimeSpan.FromMinutes(10) + TimeSpan.FromMilliseconds(1));
+        var remainder = (await Others.Locks.Administration.FindAsync("job").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+        remainder.LeaseId.ShouldContain(Released);
+        remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(8), TimeSpan.FromMinutes(10) + TimeSpan.FromMilliseconds(1));
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(480_000, 600_001);
     }
 }

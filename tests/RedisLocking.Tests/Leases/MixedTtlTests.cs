@@ -20,7 +20,7 @@ public sealed class MixedTtlTests
         List<ILockLease> leases = [];
         foreach (var (number, ttl) in ttls.Index())
         {
-            leases.Add(await LockOf(peer.Locks, kind, $"n{number}", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithPatience());
+            leases.Add(await CreateLock(peer.Locks, kind, $"n{number}", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithPatience());
             await server.CliAsync("PEXPIRE", $"locks:{{n{number}}}", "600000");
         }
 
@@ -41,7 +41,7 @@ public sealed class MixedTtlTests
         await Task.WhenAll(leases.Select(lease => lease.DisposeAsync().AsTask())).WithPatience();
     }
 
-    private static IDistributedLock LockOf(RedisLockProvider locks, string kind, string name, LeaseOptions options) => kind switch
+    private static IDistributedLock CreateLock(RedisLockProvider locks, string kind, string name, LeaseOptions options) => kind switch
     {
         "mutex" => locks.Mutex(name, options),
         "semaphore" => locks.Semaphore(name, permits: 2, options),

@@ -32,7 +32,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_lease_whose_owner_does_not_end_keeps_its_lock_for_its_TTL_after_the_provider_is_gone()
+    public async Task Unreleased_lease_keeps_its_lock_until_its_TTL_expires_after_the_provider_is_disposed()
     {
         var locks = Open(TimeSpan.FromSeconds(3));
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -47,7 +47,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_waiter_is_told_that_the_provider_was_closed()
+    public async Task Waiter_fails_when_the_provider_is_closed()
     {
         await using var other = Open();
         await using var held = await other.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -62,7 +62,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_disposed_provider_refuses_by_name_and_may_be_disposed_again()
+    public async Task Disposed_provider_throws_ObjectDisposedException_and_can_be_disposed_again()
     {
         var locks = Open();
         var mutex = locks.Mutex("order:42");
@@ -75,7 +75,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_connection_of_the_application_stays_open_and_listens_to_nothing_of_ours()
+    public async Task Application_managed_connection_stays_open_and_is_unsubscribed_after_disposal()
     {
         await using var server = await RedisServer.StartAsync();
         using var connection = await ConnectionMultiplexer.ConnectAsync(server.Endpoint);
@@ -91,7 +91,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_provider_whose_server_has_gone_is_closed_without_waiting_for_another_deadline()
+    public async Task Provider_with_an_unreachable_server_closes_without_waiting_for_another_deadline()
     {
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
@@ -108,7 +108,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Disposing_a_provider_that_never_connected_is_quick_and_quiet()
+    public async Task Disposing_a_provider_that_never_connected_completes_without_an_error()
     {
         var locks = Providers.Open("127.0.0.1:1");
         await locks.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(10));

@@ -17,7 +17,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
-    public async Task A_holder_whose_machine_slept_past_its_TTL_is_told_when_it_wakes()
+    public async Task Holder_whose_machine_slept_past_its_TTL_detects_the_loss_on_resume()
     {
         await using var lease = await AcquireAsync();
         var lost = lease.Lost;
@@ -28,7 +28,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     }
 
     [Fact]
-    public async Task A_holder_of_several_locks_reads_its_loss_before_the_timer_fires()
+    public async Task Holder_of_multiple_locks_detects_its_loss_before_the_timer_fires()
     {
         await using var lease = await _peer.Locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithPatience();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
@@ -41,7 +41,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
 
     [Fact]
     [Tier.System]
-    public async Task A_waiter_does_not_take_its_own_sleep_for_an_outage_of_Redis()
+    public async Task Waiter_does_not_treat_a_machine_suspension_as_a_Redis_outage()
     {
         _peer.Network.HoldReplies();
         var waiting = _peer.Locks.Mutex("job").AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
@@ -66,7 +66,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     }
 
     [Fact]
-    public async Task Neither_an_earlier_sleep_nor_a_wall_clock_that_is_set_back_ends_a_lease()
+    public async Task Lease_is_not_lost_because_of_an_earlier_sleep_or_a_wall_clock_that_is_set_back()
     {
         Sleep(Ttl * 2);
         await using var lease = await AcquireAsync();

@@ -17,7 +17,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Thirty_two_workers_in_four_processes_all_get_through()
+    public async Task Thirty_two_workers_in_four_processes_finish_without_a_deadlock()
     {
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
@@ -30,7 +30,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
 
             var all = histories.SelectMany(history => history).ToArray();
             histories.ShouldAllBe(history => history.Count >= 8);
-            all.ShouldBeAlone(_ => true);
+            all.ShouldBeExclusive(_ => true);
             output.WriteLine($"{all.Length} times both");
             await server.UntilNothingIsLeftAsync();
         }
@@ -41,7 +41,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Callers_that_do_not_wait_never_refuse_each_other_all()
+    public async Task At_least_one_of_the_concurrent_callers_that_do_not_wait_acquires_both_locks()
     {
         await using var server = await RedisServer.StartAsync();
         var peers = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => Peer.OpenAsync(server)));
@@ -49,11 +49,11 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
         {
             for (var round = 0; round < Rounds; round++)
             {
-                var answers = await Task.WhenAll(
+                var leases = await Task.WhenAll(
                     Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => BothAsync(peers[caller / 2], caller)))).WithPatience();
 
-                answers.ShouldContain(lease => lease != null);
-                foreach (var lease in answers)
+                leases.ShouldContain(lease => lease != null);
+                foreach (var lease in leases)
                     await (lease?.DisposeAsync() ?? ValueTask.CompletedTask);
             }
         }

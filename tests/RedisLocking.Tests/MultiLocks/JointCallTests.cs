@@ -21,7 +21,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task When_the_third_of_three_is_taken_nothing_is_kept()
+    public async Task Joint_call_acquires_nothing_when_the_last_of_three_locks_is_held()
     {
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -31,7 +31,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task When_its_answer_is_lost_each_of_the_locks_is_asked_after()
+    public async Task Joint_call_recovers_each_lock_after_a_lost_reply()
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
 
@@ -47,7 +47,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task When_its_answer_is_lost_and_cannot_be_asked_after_all_of_the_locks_are_swept()
+    public async Task All_locks_are_swept_when_the_lost_reply_to_a_joint_call_cannot_be_recovered()
     {
         await _peer.Network.RefuseConnectionsAsync();
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
@@ -61,7 +61,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task When_it_never_arrived_nothing_is_kept_even_if_it_arrives_later()
+    public async Task Joint_call_that_arrives_after_its_timeout_leaves_no_lock_held()
     {
         var detained = _peer.Network.DetainNextRequestContaining("{b}");
         await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithPatience());
@@ -73,7 +73,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Who_came_for_one_of_the_locks_meanwhile_is_not_refused_for_another_one_that_is_held()
+    public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_joint_call_fails_on_another_lock()
     {
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithPatience();
         _peer.Network.HoldReplies();
@@ -81,15 +81,15 @@ public sealed class JointCallTests : DedicatedRedisTestBase
         var three = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
         await Eventually.BecomesTrueAsync(() => _peer.Network.ScriptCalls > before, "the call was sent");
 
-        var one = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
+        var single = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
         _peer.Network.PassReplies();
 
         (await three.WithPatience()).ShouldBeNull();
-        await using var lease = (await one.WithPatience()).ShouldNotBeNull();
+        await using var lease = (await single.WithPatience()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task A_reader_a_writer_and_a_permit_that_are_held_elsewhere_are_waited_for_in_turn()
+    public async Task AllOf_waits_in_turn_for_each_lock_that_is_held_elsewhere()
     {
         var writer = await _others.Locks.WriteLock("b").AcquireAsync(TimeSpan.Zero).WithPatience();
         var permit = await _others.Locks.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -103,7 +103,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
 
         var lease = await waiting.WithPatience();
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["a", "b", "c"]);
-        await using var beside = await _others.Locks.ReadLock("b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var otherReader = await _others.Locks.ReadLock("b").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 

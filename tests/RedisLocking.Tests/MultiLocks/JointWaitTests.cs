@@ -28,7 +28,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_wait_that_is_over_after_the_first_attempt_asks_each_lock_once()
+    public async Task Wait_that_times_out_after_the_first_attempt_tries_each_lock_once()
     {
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -40,7 +40,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     [Theory]
     [InlineData("a", "b")]
     [InlineData("b", "c")]
-    public async Task A_name_that_is_another_kind_of_lock_here_is_told_to_who_waits_and_to_nobody_else(string first, string last)
+    public async Task Lock_kind_mismatch_fails_only_the_waiting_caller(string first, string last)
     {
         await using var leadership = await _locks.Election("b").CampaignAsync("leader").WithPatience();
         var early = first == "a" ? await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience() : null;
@@ -55,7 +55,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Reads))]
-    public async Task A_wait_that_is_over_between_two_queues_ends(int read)
+    public async Task Wait_that_times_out_between_two_queues_returns_null(int read)
     {
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
         var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -71,7 +71,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Reads))]
-    public async Task A_wait_that_is_cancelled_between_two_queues_ends(int read)
+    public async Task Wait_that_is_canceled_between_two_queues_throws(int read)
     {
         using var cancellation = new CancellationTokenSource();
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -89,7 +89,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     // A wait can time out or be canceled at any moment, including while it moves from one queue to the next.
     [Fact]
     [Tier.System]
-    public async Task Whenever_a_wait_ends_it_ends_everywhere()
+    public async Task Wait_that_times_out_or_is_canceled_at_any_moment_leaves_every_queue()
     {
         var ended = new[] { 0, 0, 0 };
 

@@ -21,7 +21,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_connection_cut_between_the_script_and_its_answer_ends_owned()
+    public async Task Acquire_is_recovered_when_the_connection_drops_before_its_reply()
     {
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
 
@@ -35,7 +35,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_lost_answer_that_cannot_be_asked_after_is_swept_once_Redis_is_back()
+    public async Task Acquire_whose_lost_reply_cannot_be_recovered_is_swept_after_Redis_is_reachable_again()
     {
         await _proxy.RefuseConnectionsAsync();
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
@@ -51,7 +51,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task An_acquire_that_is_cancelled_while_it_travels_is_given_back()
+    public async Task Acquire_that_is_canceled_in_flight_is_released()
     {
         _proxy.HoldReplies();
         using var cancel = new CancellationTokenSource();
@@ -63,11 +63,11 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         _proxy.PassReplies();
 
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
-        await Eventually.BecomesTrueAsync(() => _locks.Sweeping == 0, "nothing is swept any more");
+        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "nothing is swept any more");
     }
 
     [Fact]
-    public async Task A_cancelled_acquire_that_was_refused_leaves_nothing_to_sweep()
+    public async Task Canceled_acquire_that_got_a_conflict_leaves_nothing_to_sweep()
     {
         await using var others = Providers.Open(Server);
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -81,12 +81,12 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
 
         _proxy.PassReplies();
 
-        await Eventually.BecomesTrueAsync(() => _locks.Sweeping == 0, "nothing is swept any more");
+        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "nothing is swept any more");
         holder.ThrowIfLost();
     }
 
     [Fact]
-    public async Task A_release_whose_answer_is_lost_says_so_and_frees_the_lock()
+    public async Task Release_whose_reply_is_lost_throws_and_frees_the_lock()
     {
         var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");

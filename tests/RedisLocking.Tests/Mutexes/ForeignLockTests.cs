@@ -16,7 +16,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_renewal_never_creates_a_missing_key_again_and_the_holder_is_told_within_a_third_of_the_TTL()
+    public async Task Renewal_does_not_recreate_a_missing_key_and_signals_the_loss_before_the_TTL()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -32,7 +32,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_renewal_and_a_release_leave_a_lock_that_somebody_else_took()
+    public async Task Renewal_and_release_do_not_modify_a_lock_that_another_caller_acquired()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -46,7 +46,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_release_leaves_a_lock_that_somebody_else_took()
+    public async Task Release_does_not_delete_a_lock_that_another_caller_acquired()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -58,7 +58,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_lock_whose_key_became_a_list_is_lost_not_an_error()
+    public async Task Release_returns_false_when_the_lock_key_became_a_list()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -71,7 +71,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_lease_without_an_end_is_a_conflict()
+    public async Task Lock_key_without_an_expiration_is_a_conflict()
     {
         await using var locks = Open();
         await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
@@ -84,7 +84,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     [InlineData("SET", "somebody's own value")]
     [InlineData("SET", "v2/host/1/zzz/1")]
     [InlineData("RPUSH", "x")]
-    public async Task A_key_that_is_no_lock_of_this_version_is_unavailable_not_a_conflict_and_is_never_overwritten(string command, string value)
+    public async Task Key_in_an_unknown_format_throws_LockUnavailableException_and_is_not_overwritten(string command, string value)
     {
         await using var locks = Open();
         await Server.CliAsync(command, Key, value);
@@ -99,7 +99,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_lock_outlives_its_TTL_while_it_is_held_and_ends_with_its_release()
+    public async Task Lock_is_renewed_beyond_its_TTL_until_it_is_released()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);

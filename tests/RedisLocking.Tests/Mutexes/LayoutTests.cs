@@ -12,7 +12,7 @@ public sealed class LayoutTests(RedisServerFixture redis)
     private RedisServer Server => redis.Server;
 
     [Fact]
-    public async Task A_held_lock_is_one_key_with_a_TTL_and_a_value_that_names_its_holder()
+    public async Task Held_lock_is_one_key_with_a_TTL_and_a_value_that_identifies_its_holder()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -26,7 +26,7 @@ public sealed class LayoutTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task After_many_locks_no_key_is_left_but_the_counter()
+    public async Task Only_the_token_counter_remains_after_many_locks_are_released()
     {
         await using var locks = Open();
         await Task.WhenAll(Enumerable.Range(0, 16).Select(async worker =>
@@ -42,7 +42,7 @@ public sealed class LayoutTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_provider_says_who_it_is_in_the_client_list()
+    public async Task Provider_sets_its_name_in_the_client_list()
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("a").TryAcquireAsync();

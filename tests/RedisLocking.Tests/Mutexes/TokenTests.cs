@@ -8,7 +8,7 @@ public sealed class TokenTests
 {
     [Fact]
     [Tier.System]
-    public async Task Tokens_rise_over_10000_grants_with_a_flush_every_few()
+    public async Task Tokens_increase_over_10000_acquisitions_with_frequent_flushes()
     {
         await using var server = await RedisServer.StartAsync();
         await using var cli = await server.ConnectAsync();
@@ -30,7 +30,7 @@ public sealed class TokenTests
 
     [Fact]
     [Tier.System]
-    public async Task Tokens_rise_over_a_restart_without_persistence_and_a_deleted_counter()
+    public async Task Tokens_increase_after_a_restart_without_persistence_and_after_the_counter_is_deleted()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
@@ -49,7 +49,7 @@ public sealed class TokenTests
     }
 
     [Fact]
-    public async Task Tokens_rise_past_a_counter_that_is_ahead_of_the_clock()
+    public async Task Tokens_continue_from_a_counter_that_is_ahead_of_the_clock()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
@@ -61,7 +61,7 @@ public sealed class TokenTests
     }
 
     [Fact]
-    public async Task A_counter_that_is_ahead_of_the_clock_gives_no_block_and_the_lock_still_passes_on()
+    public async Task Counter_that_is_ahead_of_the_clock_reserves_no_token_block_and_the_lock_is_still_passed()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server, options => options.LocalPassBudget = TimeSpan.FromSeconds(10));
@@ -84,7 +84,7 @@ public sealed class TokenTests
     [InlineData("-5")]
     [InlineData("1.5")]
     [InlineData("9007199254740992")]
-    public async Task A_counter_that_is_not_ours_is_unavailable_and_stays_as_it_is(string value)
+    public async Task Invalid_counter_throws_LockUnavailableException_and_is_left_unchanged(string value)
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);

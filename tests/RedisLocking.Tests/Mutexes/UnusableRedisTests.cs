@@ -13,7 +13,7 @@ public sealed class UnusableRedisTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public async Task Absent()
+    public async Task Acquire_fails_when_Redis_is_not_running()
     {
         await using var server = await RedisServer.StartAsync();
         await server.KillAsync();
@@ -24,7 +24,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task Gone_after_it_was_there()
+    public async Task Acquire_fails_when_Redis_stops_after_the_provider_connected()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);
@@ -36,7 +36,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task Stopped_in_the_middle()
+    public async Task Acquire_times_out_when_Redis_is_paused()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);
@@ -59,7 +59,7 @@ public sealed class UnusableRedisTests
     [Theory]
     [InlineData("asks for it")]
     [InlineData("stands in its queue")]
-    public async Task Stopped_while_somebody_whose_wait_is_short(string stands)
+    public async Task Short_wait_throws_LockUnavailableException_when_Redis_is_paused(string waiterState)
     {
         await using var server = await RedisServer.StartAsync();
         await using var others = Open(server.Endpoint, TimeSpan.FromSeconds(20));
@@ -68,7 +68,7 @@ public sealed class UnusableRedisTests
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
-        var queued = stands == "stands in its queue";
+        var queued = waiterState == "stands in its queue";
         var waiting = queued ? locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask() : null;
         await Eventually.BecomesTrueAsync(
             async () => !queued || (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
@@ -88,7 +88,7 @@ public sealed class UnusableRedisTests
     [Theory]
     [InlineData("")]
     [InlineData(",password=wrong-one")]
-    public async Task Asking_for_a_password_that_it_was_not_given(string given)
+    public async Task Acquire_fails_without_revealing_the_password_when_it_is_missing_or_wrong(string given)
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
@@ -99,9 +99,9 @@ public sealed class UnusableRedisTests
         // The client needs multiple attempts to detect the cause. After one attempt, it might report only that it couldn't connect.
         var message = "";
         await Eventually.BecomesTrueAsync(
-            async () => (message = await FailsAsync(locks)) is var said
-                && (said.Contains("set password=", StringComparison.Ordinal)
-                    || said.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal)),
+            async () => (message = await FailsAsync(locks)) is var text
+                && (text.Contains("set password=", StringComparison.Ordinal)
+                    || text.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal)),
             "the message identifies the missing setting or reports the connection failure",
             TimeSpan.FromMinutes(1));
 
@@ -110,7 +110,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task A_replica()
+    public async Task Acquire_fails_on_a_replica()
     {
         await using var primary = await RedisServer.StartAsync();
         await using var replica = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{primary.Port}"] });
@@ -120,7 +120,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task Out_of_memory()
+    public async Task Acquire_fails_when_Redis_is_out_of_memory()
     {
         await using var server = await RedisServer.StartAsync(
             new RedisServerOptions { ExtraArguments = ["--maxmemory", "1", "--maxmemory-policy", "noeviction"] });
@@ -131,7 +131,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task Writes_refused_because_replicas_are_missing()
+    public async Task Acquire_fails_when_Redis_rejects_writes_because_replicas_are_missing()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--min-replicas-to-write", "1"] });
         await using var locks = Open(server.Endpoint);
@@ -140,7 +140,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task A_refusal_is_still_named_if_its_last_repetition_gets_no_answer()
+    public async Task Rejection_is_still_reported_when_the_last_retry_gets_no_reply()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(6));
@@ -166,7 +166,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task Loading_its_data_is_waited_for_or_told_and_never_a_conflict()
+    public async Task Acquire_waits_or_fails_but_reports_no_conflict_while_Redis_loads_its_data()
     {
         // Loading 10,000 keys, each delayed by 20 µs and a system call, causes about a second of -LOADING on connections that stay open. While
         // loading, the server responds only once per configured number of bytes.
@@ -196,7 +196,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task A_flushed_script_cache_is_not_even_noticed()
+    public async Task Flushing_the_script_cache_does_not_affect_callers()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
@@ -210,7 +210,7 @@ public sealed class UnusableRedisTests
     }
 
     [Fact]
-    public async Task Nothing_is_acquired_after_a_refusal_and_the_next_call_works()
+    public async Task Rejected_call_acquires_nothing_and_the_next_call_succeeds()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);

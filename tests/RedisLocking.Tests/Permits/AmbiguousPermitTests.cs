@@ -28,31 +28,31 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_connection_cut_between_the_script_and_its_answer_ends_owned(string kind)
+    public async Task Permit_acquire_is_recovered_when_the_connection_drops_before_its_reply(string kind)
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var lease = await Of(_peer, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
 
         await cut.WithPatience();
-        await OwnedAsync(lease);
+        await ShouldHoldAndReleaseAsync(lease);
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task The_same_of_who_is_ready_to_wait(string kind)
+    public async Task Permit_acquire_with_a_wait_is_recovered_when_the_connection_drops_before_its_reply(string kind)
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var lease = await Of(_peer, kind).AcquireAsync(Long).WithPatience();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(Long).WithPatience();
 
         await cut.WithPatience();
-        await OwnedAsync(lease);
+        await ShouldHoldAndReleaseAsync(lease);
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Who_joined_the_queue_without_an_answer_is_served_in_its_turn(string kind)
+    public async Task Waiter_that_joined_the_queue_without_a_reply_acquires_the_lock_in_its_turn(string kind)
     {
         var holder = await _others.Locks.Semaphore("catalog", 1).AcquireAsync(TimeSpan.Zero).WithPatience();
         if (kind != "permit")
@@ -62,22 +62,22 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         }
 
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
-        var waiting = Of(_peer, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_peer, kind).AcquireAsync(Long).AsTask();
         await cut.WithPatience();
         await Server.UntilQueuedAsync(Key);
 
         await holder.DisposeAsync();
 
-        await OwnedAsync(await waiting.WithPatience());
+        await ShouldHoldAndReleaseAsync(await waiting.WithPatience());
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_lost_answer_that_cannot_be_asked_after_is_swept_once_Redis_is_back(string kind)
+    public async Task Permit_whose_lost_reply_cannot_be_recovered_is_swept_after_Redis_is_reachable_again(string kind)
     {
         await _peer.Network.RefuseConnectionsAsync();
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
-        await Should.ThrowAsync<LockUnavailableException>(() => Of(_peer, kind).TryAcquireAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => CreateLock(_peer, kind).TryAcquireAsync().WithPatience());
         await cut.WithPatience();
         (await Server.HoldersAsync(Key)).Count.ShouldBe(1);
 
@@ -88,13 +88,13 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task An_acquire_that_is_cancelled_while_it_travels_is_given_back(string kind)
+    public async Task Permit_acquire_that_is_canceled_in_flight_is_released(string kind)
     {
         foreach (var wait in (TimeSpan[])[TimeSpan.Zero, Long])
         {
             _peer.Network.HoldReplies();
             using var cancellation = new CancellationTokenSource();
-            var acquiring = Of(_peer, kind).TryAcquireAsync(wait, cancellation.Token).AsTask();
+            var acquiring = CreateLock(_peer, kind).TryAcquireAsync(wait, cancellation.Token).AsTask();
             await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)).Count == 1, "the script has run");
 
             await cancellation.CancelAsync();
@@ -107,9 +107,9 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_release_that_never_arrives_says_so_and_frees_the_lock(string kind)
+    public async Task Permit_release_that_never_arrives_throws_and_frees_the_lock(string kind)
     {
-        var lease = await Of(_peer, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
         var detained = _peer.Network.DetainNextRequestContaining("{catalog}");
 
         await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithPatience());
@@ -118,14 +118,14 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         await Server.UntilNothingIsLeftAsync();
     }
 
-    private static IDistributedLock Of(Peer peer, string kind) => kind switch
+    private static IDistributedLock CreateLock(Peer peer, string kind) => kind switch
     {
         "read" => peer.Locks.ReadLock("catalog"),
         "write" => peer.Locks.WriteLock("catalog"),
         _ => peer.Locks.Semaphore("catalog", 1),
     };
 
-    private async Task OwnedAsync(ILockLease lease)
+    private async Task ShouldHoldAndReleaseAsync(ILockLease lease)
     {
         lease.ThrowIfLost();
         (await Server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);

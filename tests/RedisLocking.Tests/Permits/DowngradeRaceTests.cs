@@ -9,7 +9,7 @@ public sealed class DowngradeRaceTests
     private const int Rounds = 8;
 
     [Fact]
-    public async Task A_renewal_of_the_writer_that_comes_after_its_downgrade_ends_neither()
+    public async Task Writer_renewal_that_arrives_after_its_downgrade_loses_neither_lease()
     {
         await using var server = await RedisServer.StartAsync();
         var time = new ManualTime();

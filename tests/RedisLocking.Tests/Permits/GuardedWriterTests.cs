@@ -18,7 +18,7 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     public async ValueTask DisposeAsync() => await _connection!.CloseAsync();
 
     [Fact]
-    public async Task A_writer_writes_while_it_holds_the_lock_and_others_wait()
+    public async Task Guarded_transaction_of_a_writer_executes_while_other_callers_wait()
     {
         await using var locks = Open();
         await using var others = Open();
@@ -38,7 +38,7 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     }
 
     [Fact]
-    public async Task A_reader_that_became_the_writer_writes()
+    public async Task Reader_can_guard_a_transaction_only_after_it_upgrades()
     {
         await using var locks = Open();
         await using var reader = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();

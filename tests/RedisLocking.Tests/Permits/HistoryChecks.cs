@@ -4,48 +4,48 @@ namespace RedisLocking.Tests.Permits;
 internal static class HistoryChecks
 {
     /// <summary>Returns the maximum number of concurrent holders.</summary>
-    public static int MostAtOnce(this IEnumerable<Held> history)
+    public static int MaxConcurrentHolders(this IEnumerable<LeaseInterval> history)
     {
         var now = 0;
-        var most = 0;
+        var max = 0;
         var changes = history.SelectMany(held => new[] { (At: held.From, By: 1), (At: held.Until, By: -1) });
         foreach (var (_, by) in changes.OrderBy(change => change.At).ThenBy(change => change.By))
         {
             now += by;
-            most = Math.Max(most, now);
+            max = Math.Max(max, now);
         }
 
-        return most;
+        return max;
     }
 
     /// <summary>Asserts that no exclusive lease overlaps another lease.</summary>
-    public static void ShouldBeAlone(this IReadOnlyCollection<Held> history, Func<Held, bool> isAlone)
+    public static void ShouldBeExclusive(this IReadOnlyCollection<LeaseInterval> history, Func<LeaseInterval, bool> isExclusive)
     {
-        Held? longest = null, longestAlone = null;
+        LeaseInterval? longest = null, longestExclusive = null;
         foreach (var held in history.OrderBy(held => held.From))
         {
-            var before = isAlone(held) ? longest : longestAlone;
+            var before = isExclusive(held) ? longest : longestExclusive;
             if (before is not null)
                 before.Until.ShouldBeLessThanOrEqualTo(held.From, $"{before} overlaps {held}");
             longest = Later(longest, held);
-            longestAlone = isAlone(held) ? Later(longestAlone, held) : longestAlone;
+            longestExclusive = isExclusive(held) ? Later(longestExclusive, held) : longestExclusive;
         }
 
-        static Held Later(Held? one, Held other) => one is not null && one.Until >= other.Until ? one : other;
+        static LeaseInterval Later(LeaseInterval? current, LeaseInterval other) => current is not null && current.Until >= other.Until ? current : other;
     }
 
     /// <summary>
     /// Asserts that a lease that was requested after another was acquired has a greater token, and that a writer's token is greater than all previous
     /// tokens and less than all later ones.
     /// </summary>
-    public static void ShouldHaveRisingTokens(this IReadOnlyCollection<Held> history)
+    public static void ShouldHaveIncreasingTokens(this IReadOnlyCollection<LeaseInterval> history)
     {
         history.Select(held => held.Token).ShouldBeUnique();
-        var granted = new Queue<Held>(history.OrderBy(held => held.From));
+        var granted = new Queue<LeaseInterval>(history.OrderBy(held => held.From));
         var greatest = 0L;
-        foreach (var held in history.OrderBy(held => held.Asked))
+        foreach (var held in history.OrderBy(held => held.RequestedAt))
         {
-            for (; granted.TryPeek(out var before) && before.From < held.Asked; granted.Dequeue())
+            for (; granted.TryPeek(out var before) && before.From < held.RequestedAt; granted.Dequeue())
                 greatest = Math.Max(greatest, before.Token);
             held.Token.ShouldBeGreaterThan(greatest, $"{held} was requested after that token was issued");
         }

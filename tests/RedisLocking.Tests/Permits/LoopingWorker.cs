@@ -17,14 +17,14 @@ internal sealed class LoopingWorker : IAsyncDisposable
     }
 
     /// <summary>Starts a new worker process. See the worker's <c>Loop.cs</c> for the meaning of the arguments.</summary>
-    public static async Task<LoopingWorker> StartAsync(RedisServer server, string what, int seed, int tasks, TimeSpan length, TimeSpan hold, TimeSpan ttl) =>
-        await BeginAsync(await WorkerProcess.StartAsync(server), what, seed, tasks, length, hold, ttl);
+    public static async Task<LoopingWorker> StartAsync(RedisServer server, string what, int seed, int tasks, TimeSpan length, TimeSpan holdTime, TimeSpan ttl) =>
+        await BeginAsync(await WorkerProcess.StartAsync(server), what, seed, tasks, length, holdTime, ttl);
 
     /// <summary>Starts the loop in a running process, so that multiple workers can start concurrently.</summary>
-    public static async Task<LoopingWorker> BeginAsync(WorkerProcess process, string what, int seed, int tasks, TimeSpan length, TimeSpan hold, TimeSpan ttl)
+    public static async Task<LoopingWorker> BeginAsync(WorkerProcess process, string what, int seed, int tasks, TimeSpan length, TimeSpan holdTime, TimeSpan ttl)
     {
         await process.SendAsync(FormattableString.Invariant(
-            $"loop {what} {seed} {tasks} {(int)length.TotalMilliseconds} {(int)hold.TotalMilliseconds} {(int)ttl.TotalMilliseconds}"));
+            $"loop {what} {seed} {tasks} {(int)length.TotalMilliseconds} {(int)holdTime.TotalMilliseconds} {(int)ttl.TotalMilliseconds}"));
         return new LoopingWorker(process);
     }
 
@@ -36,7 +36,7 @@ internal sealed class LoopingWorker : IAsyncDisposable
     }
 
     /// <summary>Returns the leases that the worker held, after it finishes or is killed.</summary>
-    public async Task<IReadOnlyList<Held>> HistoryAsync() => Held.Parse(await _lines, _killedAt);
+    public async Task<IReadOnlyList<LeaseInterval>> HistoryAsync() => LeaseInterval.Parse(await _lines, _killedAt);
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 

@@ -5,16 +5,16 @@ namespace RedisLocking.Tests.Permits;
 
 /// <summary>Tests operations that race with passing a lock within the process.</summary>
 [Tier.System]
-public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(redis)
+public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task A_hold_that_waits_for_tokens_is_given_back_when_its_waiter_is_cancelled(string kind)
+    public async Task Entry_that_is_waiting_for_tokens_is_released_when_its_waiter_is_canceled(string kind)
     {
         using var cancellation = new CancellationTokenSource();
         var holder = await WaitAsync(Here, kind);
-        var leaving = LockOf(Here, kind).AcquireAsync(Long, cancellation.Token).AsTask();
+        var leaving = CreateLock(Here, kind).AcquireAsync(Long, cancellation.Token).AsTask();
         await Here.UntilJoinedAsync(kind: kind);
         Here.Network.HoldReplies();
         (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -28,25 +28,25 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task A_hold_that_Redis_has_lost_is_not_passed_on(string kind)
+    public async Task Entry_that_Redis_has_lost_is_not_passed(string kind)
     {
         var holder = await WaitAsync(Here, kind);
         var waiting = WaitAsync(Here, kind);
         await Here.UntilJoinedAsync(kind: kind);
         await Server.CliAsync("DEL", Key, Key + ":queue");
-        var thief = await WaitAsync(Elsewhere, kind);
+        var otherHolder = await WaitAsync(Elsewhere, kind);
 
         await holder.DisposeAsync();
 
         await Here.UntilJoinedAsync(times: 2, kind);
         waiting.IsCompleted.ShouldBeFalse();
-        (await UseAsync(Task.FromResult(thief))).ShouldBeLessThan(await UseAsync(waiting));
+        (await UseAsync(Task.FromResult(otherHolder))).ShouldBeLessThan(await UseAsync(waiting));
     }
 
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task A_forced_release_ends_a_lease_that_was_passed_on_and_serves_the_next_waiter(string kind)
+    public async Task Forced_release_revokes_a_passed_lease_and_serves_the_next_waiter(string kind)
     {
         var holder = await WaitAsync(Here, kind);
         var passing = WaitAsync(Here, kind);
@@ -95,12 +95,12 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
 
         await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithPatience();
 
-        await using var beside = await LockOf(Here, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var second = await CreateLock(Here, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
         await UseAsync(waiting);
     }
 
     [Fact]
-    public async Task A_provider_that_closes_gives_back_a_hold_that_waits_for_tokens()
+    public async Task Closing_the_provider_releases_an_entry_that_is_waiting_for_tokens()
     {
         var holder = await WaitAsync(Here, "semaphore");
         var waiters = Enumerable.Range(0, 4).Select(_ => WaitAsync(Here, "semaphore")).ToArray();
@@ -118,7 +118,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
     }
 
     [Fact]
-    public async Task Workers_that_pass_permits_and_give_up_at_random_never_exceed_them_and_get_rising_tokens()
+    public async Task Workers_that_pass_permits_and_time_out_at_random_never_exceed_the_limit_and_get_increasing_tokens()
     {
         const int permits = 3;
         await using var third = await Peer.OpenAsync(Server, Prefix);
@@ -134,7 +134,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(red
             var random = new Random(worker);
             for (var round = 0; round < 100; round++)
             {
-                var semaphore = LockOf(
+                var semaphore = CreateLock(
                     worker % 2 == 0 ? Elsewhere : third, "semaphore", permits, random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null);
                 var before = Volatile.Read(ref greatest);
                 await using var lease = await semaphore.TryAcquireAsync(random.Next(4) == 0 ? TimeSpan.FromMilliseconds(random.Next(3)) : Long);

@@ -5,18 +5,18 @@ namespace RedisLocking.Tests.Permits;
 
 /// <summary>Verifies that within the pass budget, a permit or write lock is passed to the next local waiter that made the same request.</summary>
 [Tier.Redis]
-public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
+public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
     [Theory]
     [InlineData("semaphore", 5)]
     [InlineData("write", 1)]
     [NotOnGarnet]
-    public async Task Ten_thousand_waiters_have_a_place_for_each_permit_and_are_served_in_order_with_few_commands(string kind, int permits)
+    public async Task Ten_thousand_waiters_use_one_queue_entry_per_permit_and_are_served_in_order_with_few_commands(string kind, int permits)
     {
         var holders = await Task.WhenAll(Enumerable.Range(0, permits).Select(_ => WaitAsync(Here, kind, permits)));
         var before = Here.Network.ScriptCalls;
-        var waiters = Enumerable.Range(0, 10_000).Select(_ => UseAsync(LockOf(Here, kind, permits).AcquireAsync(Long).AsTask())).ToArray();
-        await Server.UntilQueuedAsync(Key, places: permits);
+        var waiters = Enumerable.Range(0, 10_000).Select(_ => UseAsync(CreateLock(Here, kind, permits).AcquireAsync(Long).AsTask())).ToArray();
+        await Server.UntilQueuedAsync(Key, entries: permits);
 
         foreach (var holder in holders)
             (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -30,13 +30,13 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task A_caller_that_asks_after_a_grant_elsewhere_gets_a_greater_token_although_older_ones_are_reserved()
+    public async Task Caller_that_arrives_after_an_acquisition_elsewhere_gets_a_greater_token_than_those_reserved_earlier()
     {
         var other = await WaitAsync(Elsewhere, "semaphore", permits: 2);
         var holder = await WaitAsync(Here, "semaphore", permits: 2);
         using var cancellation = new CancellationTokenSource();
         var first = WaitAsync(Here, "semaphore", permits: 2);
-        var leaving = Enumerable.Range(0, 8).Select(_ => LockOf(Here, "semaphore", permits: 2).AcquireAsync(Long, cancellation.Token).AsTask()).ToArray();
+        var leaving = Enumerable.Range(0, 8).Select(_ => CreateLock(Here, "semaphore", permits: 2).AcquireAsync(Long, cancellation.Token).AsTask()).ToArray();
         await holder.DisposeAsync();
         holder = await first;
 
@@ -54,7 +54,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task A_lease_that_was_passed_on_is_dead_and_the_next_one_is_renewed(string kind)
+    public async Task Passed_lease_is_invalid_and_its_successor_is_renewed(string kind)
     {
         var passed = await WaitAsync(Here, kind);
         var waiting = WaitAsync(Here, kind);
@@ -77,7 +77,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task Another_process_waits_for_the_budget_and_no_longer(string kind)
+    public async Task Waiter_in_another_process_waits_no_longer_than_the_pass_budget(string kind)
     {
         var holder = await WaitAsync(Here, kind);
         var other = WaitAsync(Elsewhere, kind);
@@ -98,12 +98,12 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     [Theory]
     [InlineData(null, 3)]
     [InlineData(1, 1)]
-    public async Task A_call_for_tokens_begins_the_budget_again_if_no_other_process_waits_or_has_set_another_size(int? newSize, int passes)
+    public async Task Token_request_restarts_the_budget_unless_another_process_waits_or_changed_the_size(int? newSize, int passes)
     {
-        var other = await LockOf(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var other = await CreateLock(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
         var holder = await WaitAsync(Here, "semaphore", permits: 2);
         if (newSize is { } size)
-            (await LockOf(Elsewhere, "semaphore", size).TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await CreateLock(Elsewhere, "semaphore", size).TryAcquireAsync().WithPatience()).ShouldBeNull();
 
         // Each waiter arrives after the last token request, so it needs a new request.
         for (var round = 1; round <= 3 && Here.HandOffs("local", "semaphore") == round - 1; round++)
@@ -123,7 +123,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task Without_a_budget_the_callers_of_all_processes_are_served_in_their_order()
+    public async Task Without_a_pass_budget_callers_of_all_processes_are_served_in_order()
     {
         await using var strict = await Peer.OpenAsync(Server, Prefix, options => options.LocalPassBudget = TimeSpan.Zero);
         var holder = await WaitAsync(strict, "semaphore");
@@ -131,7 +131,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         foreach (var peer in (Peer[])[strict, strict, Elsewhere, strict])
         {
             waiters.Add(UseAsync(WaitAsync(peer, "semaphore")));
-            await Server.UntilQueuedAsync(Key, places: waiters.Count);
+            await Server.UntilQueuedAsync(Key, entries: waiters.Count);
         }
 
         await holder.DisposeAsync();
@@ -143,7 +143,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task Waiters_with_other_settings_keep_their_order_and_get_their_own_hold(string kind)
+    public async Task Waiters_with_different_options_keep_their_order_and_get_separate_entries(string kind)
     {
         var holder = await WaitAsync(Here, kind);
         var longer = WaitAsync(Here, kind, options: new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) });
@@ -166,7 +166,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task A_longest_hold_begins_anew_with_each_holder()
+    public async Task MaxHold_restarts_for_each_holder_of_a_passed_permit()
     {
         var limited = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(20) };
         await using var patient = await Peer.OpenAsync(Server, Prefix, options => options.LocalPassBudget = TimeSpan.FromSeconds(10), Time);
@@ -186,12 +186,12 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task A_smaller_size_applies_to_passes_after_the_budget()
+    public async Task Smaller_semaphore_size_applies_after_the_pass_budget_expires()
     {
         var holders = await Task.WhenAll(WaitAsync(Here, "semaphore", permits: 2), WaitAsync(Here, "semaphore", permits: 2));
         var waiting = WaitAsync(Here, "semaphore", permits: 2);
         await Here.UntilJoinedAsync(kind: "semaphore");
-        (await LockOf(Here, "semaphore", permits: 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await CreateLock(Here, "semaphore", permits: 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
         EndTurn();
 
         await holders[0].DisposeAsync();

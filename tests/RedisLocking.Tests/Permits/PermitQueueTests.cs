@@ -5,26 +5,26 @@ namespace RedisLocking.Tests.Permits;
 
 /// <summary>Tests waiters that don't have a dedicated queue entry in Redis.</summary>
 [Tier.Redis]
-public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
+public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public async Task More_readers_than_places_enter_together_before_the_writer_of_another_process()
+    public async Task More_readers_than_queue_entries_acquire_together_before_the_writer_of_another_process()
     {
         // A lock that was acquired without waiting isn't passed within the process.
-        var holder = await LockOf(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await CreateLock(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithPatience();
         var reading = Enumerable.Range(0, 300).Select(index => WaitAsync(Here, "read", options: new LeaseOptions { Owner = $"{index / 7}" })).ToArray();
-        await Server.UntilQueuedAsync(Key, places: 64);
+        await Server.UntilQueuedAsync(Key, entries: 64);
         var writing = WaitAsync(Elsewhere, "write");
-        await Server.UntilQueuedAsync(Key, places: 65);
+        await Server.UntilQueuedAsync(Key, entries: 65);
 
         await holder.DisposeAsync();
 
         var readers = await Task.WhenAll(reading);
         (await Server.HoldersAsync(Key)).ShouldBe(readers.Select(reader => reader.LeaseId), ignoreOrder: true);
         var late = WaitAsync(Here, "read");
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
         var tokens = await Task.WhenAll(reading.Select(UseAsync));
         (await UseAsync(writing)).ShouldBeInRange(tokens.Max(), await UseAsync(late));
     }
@@ -49,7 +49,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
         var holder = await WaitAsync(Here, "write");
         string[] kinds = ["write", "read", "write", "write", .. Enumerable.Repeat("read", 70), "write", "read", "write"];
         var waiters = Array.ConvertAll(kinds, kind => UseAsync(WaitAsync(Here, kind)));
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
 
         await holder.DisposeAsync();
 
@@ -61,7 +61,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     {
         var holders = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => WaitAsync(Elsewhere, "semaphore", permits: 100)));
         var waiters = Enumerable.Range(0, 250).Select(_ => WaitAsync(Here, "semaphore", permits: 100)).ToArray();
-        await Server.UntilQueuedAsync(Key, places: 100);
+        await Server.UntilQueuedAsync(Key, entries: 100);
 
         await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithPatience();
 
@@ -71,7 +71,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task A_larger_size_lets_in_waiters_although_their_process_holds_every_permit()
+    public async Task Larger_semaphore_size_admits_waiters_even_if_their_process_holds_every_permit()
     {
         await using var holder = await WaitAsync(Here, "semaphore");
         var waiters = Enumerable.Range(0, 3).Select(_ => WaitAsync(Here, "semaphore")).ToArray();
@@ -86,30 +86,30 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     [Theory]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task The_next_waiter_inherits_the_place_of_one_whose_time_is_over(string kind)
+    public async Task Next_waiter_inherits_the_queue_entry_of_a_waiter_that_timed_out(string kind)
     {
-        var holder = await LockOf(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var first = LockOf(Here, kind).TryAcquireAsync(Short).AsTask();
+        var holder = await CreateLock(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = CreateLock(Here, kind).TryAcquireAsync(Short).AsTask();
         var second = WaitAsync(Here, kind);
-        var third = LockOf(Here, kind).TryAcquireAsync(Short).AsTask();
+        var third = CreateLock(Here, kind).TryAcquireAsync(Short).AsTask();
         await Here.UntilJoinedAsync(kind: kind);
         var other = WaitAsync(Elsewhere, kind);
-        var places = await Server.UntilQueuedAsync(Key, places: 2);
+        var entries = await Server.UntilQueuedAsync(Key, entries: 2);
 
         Time.Advance(2 * Short);
 
         (await Task.WhenAll(first, third).WithPatience()).ShouldAllBe(lease => lease == null);
-        (await Server.PlacesAsync(Key)).ShouldBe(places);
+        (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
         (await UseAsync(second)).ShouldBeLessThan(await UseAsync(other));
     }
 
     [Fact]
     [Tier.System]
-    public async Task Waits_that_end_before_the_first_answer_get_as_many_leases_as_there_are_permits()
+    public async Task Waits_that_expire_before_the_first_reply_get_as_many_leases_as_there_are_permits()
     {
         Here.Network.HoldReplies();
-        var waiters = Enumerable.Range(0, 10).Select(_ => LockOf(Here, "semaphore", permits: 3).TryAcquireAsync(Short).AsTask()).ToArray();
+        var waiters = Enumerable.Range(0, 10).Select(_ => CreateLock(Here, "semaphore", permits: 3).TryAcquireAsync(Short).AsTask()).ToArray();
         Time.Advance(2 * Short);
         waiters.ShouldAllBe(waiter => !waiter.IsCompleted);
 
@@ -124,11 +124,11 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
 
     [Fact]
     [Tier.System]
-    public async Task While_Redis_is_away_no_waiter_gets_a_conflict()
+    public async Task No_waiter_gets_a_conflict_while_Redis_is_unavailable()
     {
         Here.Network.HoldRequests();
         var waiters = Enumerable.Range(0, 10)
-            .Select(index => LockOf(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }).TryAcquireAsync(Short).AsTask()).ToArray();
+            .Select(index => CreateLock(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }).TryAcquireAsync(Short).AsTask()).ToArray();
 
         Time.Advance(TimeSpan.FromSeconds(21));
 
@@ -138,13 +138,13 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task Callers_of_several_locks_are_served_among_the_other_waiters()
+    public async Task Callers_of_multiple_locks_are_served_among_the_other_waiters()
     {
         var holder = await WaitAsync(Here, "semaphore");
-        var both = Here.Locks.AllOf(LockOf(Here, "semaphore"), Here.Locks.WriteLock("template"));
+        var both = Here.Locks.AllOf(CreateLock(Here, "semaphore"), Here.Locks.WriteLock("template"));
         var waiters = Enumerable.Range(0, 20).Select(async index =>
         {
-            await using var lease = await (index % 2 == 0 ? LockOf(Here, "semaphore") : both).AcquireAsync(Long);
+            await using var lease = await (index % 2 == 0 ? CreateLock(Here, "semaphore") : both).AcquireAsync(Long);
             return index % 2 == 0 ? lease.FencingToken : lease.Parts[0].FencingToken;
         }).ToArray();
 

@@ -32,7 +32,7 @@ internal sealed class PermitStore : IAsyncDisposable
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(Prefix);
         _store = new LockStore(PermitScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, Deadline);
-        Keys = keySpace.Of("catalog");
+        Keys = keySpace.ForLock("catalog");
     }
 
     public RedisServer Server { get; }
@@ -52,21 +52,21 @@ internal sealed class PermitStore : IAsyncDisposable
     public Task<long> AcquireAsync(string id, int ttl = 60_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, Tokens: 1));
 
     /// <summary>Acquires the lock or joins the queue for all IDs in one call, because separate calls could reach Redis in any order.</summary>
-    public async Task<AskReply[]> JoinInOneCallAsync(params string[] ids)
+    public async Task<AcquireReply[]> JoinInOneCallAsync(params string[] ids)
     {
         var replies = await _store.RunAsync(
             PermitScripts.All.Acquire,
             _ => [Counter, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
             [60_000, 1, 1000, _store.Channels, 0, 30_000, .. ids.Select(id => (RedisValue)(id + "?"))]);
-        return [.. ((byte[])replies!).Chunk(sizeof(long)).Select(reply => AskReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
+        return [.. ((byte[])replies!).Chunk(sizeof(long)).Select(reply => AcquireReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
     }
 
     public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, default);
 
     public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, Tokens: 0));
 
-    public Task<AskReply> AskAsync(string id, bool joins = true) =>
-        _store.AskAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, joins, _clock.Now + Deadline);
+    public Task<AcquireReply> PollAsync(string id, bool joins = true) =>
+        _store.PollAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, joins, _clock.Now + Deadline);
 
     public Task<bool> LeaveAsync(string id) => _store.LeaveAsync(Keys, id);
 
@@ -77,7 +77,7 @@ internal sealed class PermitStore : IAsyncDisposable
     public async Task<string[]> HoldersAsync() =>
         [.. await Server.HoldersAsync(Keys.Lock)];
 
-    public async Task<string[]> WaitersAsync() => [.. await Server.PlacesAsync(Keys.Lock)];
+    public async Task<string[]> WaitersAsync() => [.. await Server.QueueEntriesAsync(Keys.Lock)];
 
     /// <summary>Expires the lease on the server, as if its holder had crashed.</summary>
     public Task ExpireAsync(string id) => Server.ExpireAsync(Keys.Lock, id);
@@ -99,16 +99,16 @@ internal sealed class PermitStore : IAsyncDisposable
 
     private async Task<long> SendAsync(ICallQueue calls, string id, BatchedTerms terms)
     {
-        var call = new OneCall(Keys, id, terms);
+        var call = new SingleCall(Keys, id, terms);
         calls.Send(call);
-        return await call.Answer.WithPatience();
+        return await call.Reply.WithPatience();
     }
 
-    private sealed class OneCall(LockKeys keys, string id, BatchedTerms terms) : BatchedCall
+    private sealed class SingleCall(LockKeys keys, string id, BatchedTerms terms) : BatchedCall
     {
-        private readonly TaskCompletionSource<long> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<long> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<long> Answer => _answer.Task;
+        public Task<long> Reply => _reply.Task;
 
         public override LockKeys Keys => keys;
 
@@ -116,8 +116,8 @@ internal sealed class PermitStore : IAsyncDisposable
 
         public override BatchedTerms Terms => terms;
 
-        public override void OnReply(long reply) => _answer.SetResult(reply);
+        public override void OnReply(long reply) => _reply.SetResult(reply);
 
-        public override void OnFailure(StoreFailure failure) => _answer.SetException(failure);
+        public override void OnFailure(StoreFailure failure) => _reply.SetException(failure);
     }
 }

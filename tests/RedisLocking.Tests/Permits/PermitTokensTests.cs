@@ -10,7 +10,7 @@ public sealed class PermitTokensTests
 
     public PermitTokensTests()
     {
-        var count = _tokens.Expect(source: 20, arrivals: 10, waiters: 10, forLaterWaiters: false);
+        var count = _tokens.BeginRequest(source: 20, latestArrival: 10, waiters: 10, forLaterWaiters: false);
         _tokens.OnFetched(first: 100, count);
     }
 
@@ -20,38 +20,38 @@ public sealed class PermitTokensTests
     [InlineData(20, 11, false)]
     [InlineData(19, 1, false)]
     [InlineData(110, 1, false)]
-    public void TryTake_OnlyForEarlierWaiters_AndHoldsThatRedisHadThen(long hold, long arrival, bool takes) =>
+    public void TryTake_succeeds_only_for_waiters_and_entries_that_existed_when_the_tokens_were_reserved(long hold, long arrival, bool takes) =>
         _tokens.TryTake(hold, arrival, out _).ShouldBe(takes);
 
     [Fact]
-    public void TryTake_AfterAGreaterTokenWasUsed_Refuses()
+    public void TryTake_fails_after_a_greater_token_was_used()
     {
         _tokens.TryUse(110).ShouldBeTrue();
 
-        _tokens.TryTake(hold: 20, arrival: 1, out _).ShouldBeFalse();
+        _tokens.TryTake(entryToken: 20, arrival: 1, out _).ShouldBeFalse();
     }
 
     [Fact]
-    public void TryUse_AfterAGreaterTokenWasTaken_Refuses()
+    public void TryUse_fails_after_a_greater_token_was_taken()
     {
-        _tokens.TryTake(hold: 20, arrival: 1, out _).ShouldBeTrue();
+        _tokens.TryTake(entryToken: 20, arrival: 1, out _).ShouldBeTrue();
 
         _tokens.TryUse(99).ShouldBeFalse();
     }
 
     [Fact]
-    public void TryTake_AfterTheTokensOfRedisFell_GoesOn()
+    public void TryTake_succeeds_after_the_tokens_in_Redis_decreased()
     {
-        _tokens.TryTake(hold: 20, arrival: 1, out _).ShouldBeTrue();
-        var count = _tokens.Expect(source: 20, arrivals: 10, waiters: 9, forLaterWaiters: false);
+        _tokens.TryTake(entryToken: 20, arrival: 1, out _).ShouldBeTrue();
+        var count = _tokens.BeginRequest(source: 20, latestArrival: 10, waiters: 9, forLaterWaiters: false);
         _tokens.OnFetched(first: 5, count);
 
-        _tokens.TryTake(hold: 20, arrival: 2, out var token).ShouldBeTrue();
+        _tokens.TryTake(entryToken: 20, arrival: 2, out var token).ShouldBeTrue();
         token.ShouldBe(5);
     }
 
     [Fact]
-    public void Expect_ForManyWaiters_GrowsOnlyWhileTokensAreUsed()
+    public void Token_request_grows_only_while_the_reserved_tokens_are_used()
     {
         Fetch(first: 1000, uses: 64).ShouldBe(64);
         Fetch(first: 2000, uses: 3).ShouldBe(128);
@@ -59,10 +59,10 @@ public sealed class PermitTokensTests
 
         int Fetch(long first, int uses)
         {
-            var count = _tokens.Expect(source: 20, arrivals: 10_000, waiters: 10_000, forLaterWaiters: false);
+            var count = _tokens.BeginRequest(source: 20, latestArrival: 10_000, waiters: 10_000, forLaterWaiters: false);
             _tokens.OnFetched(first, count);
             for (var use = 0; use < uses; use++)
-                _tokens.TryTake(hold: 20, arrival: 1, out _).ShouldBeTrue();
+                _tokens.TryTake(entryToken: 20, arrival: 1, out _).ShouldBeTrue();
             return count;
         }
     }

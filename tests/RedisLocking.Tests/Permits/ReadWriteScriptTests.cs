@@ -23,7 +23,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task Acquire_Readers_HoldTogetherEachWithATokenOfItsOwn()
+    public async Task Readers_hold_the_lock_concurrently_with_separate_tokens()
     {
         var first = await _store.AcquireAsync(ReaderA);
         var second = await _store.AcquireAsync(ReaderB);
@@ -34,7 +34,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_AWriterAmongReaders_IsRefusedUntilTheLastIsGone()
+    public async Task Writer_is_rejected_until_the_last_reader_releases()
     {
         await _store.AcquireAsync(ReaderA);
         await _store.AcquireAsync(ReaderB);
@@ -51,23 +51,23 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_SeveralOfOneLockInOneCall_AdmitsThemInTheirOrder()
+    public async Task Acquires_of_the_same_lock_in_one_call_are_processed_in_order()
     {
         // Load the scripts first, because calls that fail with NOSCRIPT are resent in any order.
         await _store.AcquireAsync(ReaderA);
         await _store.ReleaseAsync(ReaderA);
 
-        var answers = await Task.WhenAll(
+        var replies = await Task.WhenAll(
             _store.AcquireAsync(ReaderA), _store.AcquireAsync(WriterA), _store.AcquireAsync(ReaderB), _store.AcquireAsync(ReaderC));
 
-        answers[0].ShouldBeGreaterThan(0);
-        answers[1].ShouldBeLessThan(0);
-        answers[2].ShouldBeGreaterThan(answers[0]);
-        answers[3].ShouldBeGreaterThan(answers[2]);
+        replies[0].ShouldBeGreaterThan(0);
+        replies[1].ShouldBeLessThan(0);
+        replies[2].ShouldBeGreaterThan(replies[0]);
+        replies[3].ShouldBeGreaterThan(replies[2]);
     }
 
     [Fact]
-    public async Task Acquire_ConflictWithSeveral_SaysWhenTheFirstEnds()
+    public async Task Conflict_with_multiple_holders_reports_the_earliest_expiration()
     {
         await _store.AcquireAsync(ReaderA, ttl: 50_000);
         await _store.AcquireAsync(ReaderB, ttl: 9_000);
@@ -78,21 +78,21 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_AReaderBehindAWaitingWriter_IsRefused()
+    public async Task Reader_behind_a_waiting_writer_is_rejected()
     {
         await _store.AcquireAsync(ReaderA);
-        (await _store.AskAsync(WriterA)).Result.ShouldBe(AskResult.QueuedNotSubscribed);
+        (await _store.PollAsync(WriterA)).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
 
         (await _store.AcquireAsync(ReaderB)).ShouldBeLessThan(0);
-        (await _store.AskAsync(ReaderB)).InFront.ShouldBe(1);
+        (await _store.PollAsync(ReaderB)).WaitersAhead.ShouldBe(1);
     }
 
     [Fact]
-    public async Task Acquire_AReaderBehindADeadWriter_IsGranted()
+    public async Task Reader_behind_a_dead_writer_acquires_the_lock()
     {
         await _store.AcquireAsync(ReaderA);
         await using (await _store.ListenAsync("bbb"))
-            (await _store.AskAsync(WriterB)).Result.ShouldBe(AskResult.Queued);
+            (await _store.PollAsync(WriterB)).Status.ShouldBe(AcquireStatus.Queued);
         await Eventually.BecomesTrueAsync(
             async () => (await Server.CliAsync("PUBSUB", "NUMSUB", $"{_store.Prefix}:wake:bbb")).Items[1].Number == 0, "the channel has no subscriber");
 
@@ -102,7 +102,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_AHolderWhoseTimeIsOver_IsInNobodysWay()
+    public async Task Expired_holders_do_not_block_an_acquire()
     {
         await _store.AcquireAsync(ReaderA);
         await _store.AcquireAsync(ReaderB);
@@ -117,13 +117,13 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Release_OfTheWriter_LetsInTheReadersAtTheHeadTogether()
+    public async Task Releasing_the_writer_admits_all_readers_at_the_head_of_the_queue()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.AskAsync(ReaderA);
-        await _store.AskAsync(ReaderB);
-        await _store.AskAsync(WriterB);
-        await _store.AskAsync(ReaderC);
+        await _store.PollAsync(ReaderA);
+        await _store.PollAsync(ReaderB);
+        await _store.PollAsync(WriterB);
+        await _store.PollAsync(ReaderC);
 
         (await _store.ReleaseAsync(WriterA)).ShouldBe(2);
 
@@ -133,11 +133,11 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Release_OfTheLastReader_LetsTheWriterInByMessage()
+    public async Task Releasing_the_last_reader_sends_a_handoff_message_to_the_writer()
     {
         await _store.AcquireAsync(ReaderA);
         await using var listening = await _store.ListenAsync("bbb");
-        await _store.AskAsync(WriterB);
+        await _store.PollAsync(WriterB);
 
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(2);
 
@@ -146,7 +146,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Release_Again_ChangesNothing()
+    public async Task Duplicate_release_changes_nothing()
     {
         await _store.AcquireAsync(ReaderA);
         await _store.AcquireAsync(ReaderB);
@@ -158,7 +158,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Release_OfTheLast_LeavesNothing()
+    public async Task Releasing_the_last_reader_deletes_the_lock_key()
     {
         await _store.AcquireAsync(ReaderA);
 
@@ -168,7 +168,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Renew_GivesTheTtlAnewAndNeverBringsBackWhatIsGone()
+    public async Task Renew_resets_the_TTL_and_does_not_recreate_a_deleted_lock()
     {
         await _store.AcquireAsync(ReaderA, ttl: 2_000);
 
@@ -181,7 +181,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Extend_ForAnAcquireWithoutAnAnswer_GivesANewTokenToWhoHasIt()
+    public async Task Extend_issues_a_new_token_only_to_a_holder()
     {
         var token = await _store.AcquireAsync(ReaderA);
 
@@ -190,57 +190,57 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Join_InOneCall_QueuesInOrderAndSaysHowManyAreInFront()
+    public async Task Joining_in_one_call_queues_in_order_and_reports_the_number_of_waiters_ahead()
     {
         await using var listening = await _store.ListenAsync("bbb");
         var replies = await _store.JoinInOneCallAsync(WriterA, ReaderA, WriterB, ReaderC);
 
-        replies.Select(reply => reply.Result).ShouldBe([AskResult.Granted, AskResult.QueuedNotSubscribed, AskResult.Queued, AskResult.QueuedNotSubscribed]);
-        replies.Select(reply => reply.InFront).ShouldBe([0, 0, 1, 2]);
+        replies.Select(reply => reply.Status).ShouldBe([AcquireStatus.Granted, AcquireStatus.QueuedNotSubscribed, AcquireStatus.Queued, AcquireStatus.QueuedNotSubscribed]);
+        replies.Select(reply => reply.WaitersAhead).ShouldBe([0, 0, 1, 2]);
         replies[1].Number.ShouldBeInRange(30_000, 60_000);
         (await _store.WaitersAsync()).ShouldBe([ReaderA, WriterB, ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
     }
 
     [Fact]
-    public async Task Ask_Again_KeepsThePlaceAndTellsTheGrant()
+    public async Task Repeated_poll_keeps_the_queue_position_and_reports_the_acquisition()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.AskAsync(WriterB);
-        await _store.AskAsync(ReaderC);
+        await _store.PollAsync(WriterB);
+        await _store.PollAsync(ReaderC);
 
-        (await _store.AskAsync(WriterB, joins: false)).InFront.ShouldBe(0);
+        (await _store.PollAsync(WriterB, joins: false)).WaitersAhead.ShouldBe(0);
         await _store.ReleaseAsync(WriterA);
-        (await _store.AskAsync(WriterB, joins: false)).Result.ShouldBe(AskResult.Granted);
+        (await _store.PollAsync(WriterB, joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
         (await _store.WaitersAsync()).ShouldBe([ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeGreaterThan(30_000);
     }
 
     [Fact]
-    public async Task Ask_WhenThePlaceIsGone_SaysSo() =>
-        (await _store.AskAsync(WriterB, joins: false)).Result.ShouldBe(AskResult.Gone);
+    public async Task Poll_reports_a_missing_queue_entry() =>
+        (await _store.PollAsync(WriterB, joins: false)).Status.ShouldBe(AcquireStatus.NotInQueue);
 
     [Fact]
-    public async Task Ask_ByAnyWaiter_LetsInTheHeadOfALockWhoseHoldersDied()
+    public async Task Poll_by_any_waiter_admits_the_first_waiter_when_the_holders_have_expired()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.AskAsync(WriterB);
-        await _store.AskAsync(ReaderC);
+        await _store.PollAsync(WriterB);
+        await _store.PollAsync(ReaderC);
         await _store.ExpireAsync(WriterA);
 
-        (await _store.AskAsync(ReaderC, joins: false)).Result.ShouldBe(AskResult.QueuedNotSubscribed);
+        (await _store.PollAsync(ReaderC, joins: false)).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
 
         (await _store.HoldersAsync()).ShouldBe([WriterB]);
     }
 
     [Fact]
-    public async Task Leave_OfTheWriterAtTheHead_LetsInTheReadersBehindIt()
+    public async Task Writer_that_leaves_the_head_of_the_queue_admits_the_readers_behind_it()
     {
         await _store.AcquireAsync(ReaderA);
-        await _store.AskAsync(WriterB);
-        await _store.AskAsync(ReaderB);
-        await _store.AskAsync(ReaderC);
+        await _store.PollAsync(WriterB);
+        await _store.PollAsync(ReaderB);
+        await _store.PollAsync(ReaderC);
 
         (await _store.LeaveAsync(WriterB)).ShouldBeFalse();
 
@@ -249,10 +249,10 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Leave_OfAHolder_EndsItsLeaseAndAgainChangesNothing()
+    public async Task Leave_by_a_holder_releases_its_lease_and_is_idempotent()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.AskAsync(WriterB);
+        await _store.PollAsync(WriterB);
 
         (await _store.LeaveAsync(WriterA)).ShouldBeTrue();
         (await _store.LeaveAsync(WriterA)).ShouldBeFalse();
@@ -261,25 +261,25 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task HandOff_MoreWaitersThanOneCallServes_GoesOnWithTheNextAsk()
+    public async Task Handoff_to_more_waiters_than_one_call_serves_continues_on_the_next_poll()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.AskAsync(PermitStore.Id("many", "1r"));
+        await _store.PollAsync(PermitStore.Id("many", "1r"));
         for (var reader = 2; reader <= 300; reader++)
             await Server.CliAsync("ZADD", _store.Keys.Queue, $"{reader}", PermitStore.Id("many", $"{reader}r"));
 
         await _store.ReleaseAsync(WriterA);
         (await _store.HoldersAsync()).Length.ShouldBe(256);
-        await _store.AskAsync(PermitStore.Id("many", "300r"), joins: false);
+        await _store.PollAsync(PermitStore.Id("many", "300r"), joins: false);
 
         (await _store.HoldersAsync()).Length.ShouldBe(300);
     }
 
     [Fact]
-    public async Task HandOff_CounterThatIsNotOurs_CostsNobodyThePlace()
+    public async Task Handoff_with_an_invalid_counter_keeps_the_waiter_in_the_queue()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.AskAsync(WriterB);
+        await _store.PollAsync(WriterB);
         await Server.CliAsync("SET", _store.Counter, "somebody's text");
 
         (await _store.ReleaseAsync(WriterA)).ShouldBe(1);
@@ -290,12 +290,12 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Theory]
     [InlineData("v1/machine/1/zzz/1", "the lock is held as a mutex and was asked for as a readers-writer lock")]
     [InlineData("somebody's text", "the lock holds what this version did not write")]
-    public async Task Acquire_AStringInThePlaceOfTheLock_IsAnErrorAndChangesNothing(string value, string message)
+    public async Task Acquire_fails_and_changes_nothing_when_the_key_is_a_mutex_or_a_foreign_string(string value, string message)
     {
         await Server.CliAsync("SET", _store.Keys.Lock, value);
 
         (await Should.ThrowAsync<StoreFailure>(() => _store.AcquireAsync(ReaderA))).Message.ShouldStartWith(message);
-        (await Should.ThrowAsync<StoreFailure>(() => _store.AskAsync(ReaderA))).Message.ShouldStartWith(message);
+        (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(ReaderA))).Message.ShouldStartWith(message);
         (await _store.RenewAsync(ReaderA)).ShouldBe(0);
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(0);
         (await _store.LeaveAsync(ReaderA)).ShouldBeFalse();
@@ -305,7 +305,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_ASortedSetOfSomebodyElse_IsAnErrorAndChangesNothing()
+    public async Task Acquire_fails_and_changes_nothing_when_the_key_is_a_foreign_sorted_set()
     {
         await Server.CliAsync("ZADD", _store.Keys.Lock, "99999999999999", "a member");
 

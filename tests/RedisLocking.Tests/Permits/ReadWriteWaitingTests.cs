@@ -25,57 +25,57 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     }
 
     [Fact]
-    public async Task A_writer_that_died_at_the_head_lets_the_readers_behind_it_in_while_others_read()
+    public async Task Dead_writer_at_the_head_of_the_queue_does_not_block_the_readers_behind_it()
     {
         await using var reader = await ReadAsync(_a);
         _ = _b.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
-        await Server.UntilQueuedAsync(Key, places: 4);
+        await Server.UntilQueuedAsync(Key, entries: 4);
 
         await _b.CutOffAsync();
-        await Server.UntilUnheardAsync(_b);
+        await Server.UntilUnsubscribedAsync(_b);
 
         var readers = await Task.WhenAll(waiting).WithPatience();
         readers.ShouldAllBe(lease => lease.FencingToken > reader.FencingToken);
-        (await Server.PlacesAsync(Key)).ShouldBeEmpty();
+        (await Server.QueueEntriesAsync(Key)).ShouldBeEmpty();
         foreach (var lease in readers)
             await lease.DisposeAsync();
     }
 
     [Fact]
-    public async Task A_writer_that_died_after_it_was_granted_costs_its_claim_and_no_TTL()
+    public async Task Writer_that_dies_after_a_handoff_blocks_the_lock_for_the_handoff_window_rather_than_the_TTL()
     {
         var reader = await ReadAsync(_a);
         _ = _b.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
         var waiting = _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask();
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
 
         _b.Network.HoldReplies();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         await reader.DisposeAsync();
         await _b.CutOffAsync();
 
         await using var next = await waiting.WithPatience();
-        ServedAfter(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        ServedAfter(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
-    public async Task A_writer_that_is_stopped_at_the_head_costs_a_claim_and_waits_again_when_it_goes_on()
+    public async Task Paused_writer_misses_its_handoff_window_and_rejoins_the_queue_when_it_resumes()
     {
         await using var stopped = await WorkerProcess.StartAsync(Server);
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         await stopped.SendAsync("acquire catalog 300000 30000 write");
         await Server.UntilQueuedAsync(Key);
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
-        await Server.UntilQueuedAsync(Key, places: 4);
+        await Server.UntilQueuedAsync(Key, entries: 4);
 
         stopped.Pause();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         var readers = await Task.WhenAll(waiting).WithPatience();
-        ServedAfter(began).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        ServedAfter(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
 
         stopped.Resume();
         var line = stopped.NextLineAsync();
@@ -90,17 +90,17 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [Theory]
     [InlineData("read")]
     [InlineData("write")]
-    public async Task A_grant_that_is_on_its_way_to_a_cancelled_waiter_is_passed_on(string kind)
+    public async Task Handoff_in_flight_to_a_canceled_reader_or_writer_goes_to_the_next_waiter(string kind)
     {
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
         var leaving = (kind == "read" ? _b.Locks.ReadLock("catalog") : _b.Locks.WriteLock("catalog")).AcquireAsync(Long, cancellation.Token).AsTask();
         await _b.UntilJoinedAsync(kind: kind);
         var waiting = _c.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
-        await Server.UntilOneHoldsAsync(Key, _b);
+        await Server.UntilPermitHeldByAsync(Key, _b);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
@@ -114,7 +114,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     }
 
     [Fact]
-    public async Task Messages_that_are_lost_again_and_again_cost_no_grant_and_let_nobody_meet_a_writer()
+    public async Task Repeatedly_lost_messages_neither_block_a_waiter_nor_break_writer_exclusivity()
     {
         await using var operations = await Server.ConnectAsync();
         var readers = 0;
@@ -124,7 +124,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));
 
         // The queue contains C's readers, and A's first writer and first reader.
-        await Server.UntilQueuedAsync(Key, places: 26);
+        await Server.UntilQueuedAsync(Key, entries: 26);
 
         await holder.DisposeAsync();
         while (!waiters.IsCompleted)
@@ -156,17 +156,17 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     }
 
     [Fact]
-    public async Task A_provider_that_closes_tells_its_waiters_and_leaves_their_places()
+    public async Task Closing_the_provider_fails_its_waiters_and_removes_their_queue_entries()
     {
         await using var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = Enumerable.Range(0, 8).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
-        await Server.UntilQueuedAsync(Key, places: 8);
+        await Server.UntilQueuedAsync(Key, entries: 8);
 
         await _c.Locks.DisposeAsync().AsTask().WithPatience();
 
         foreach (var reader in waiting)
             await Should.ThrowAsync<LockUnavailableException>(() => reader.WithPatience());
-        (await Server.PlacesAsync(Key)).ShouldBeEmpty();
+        (await Server.QueueEntriesAsync(Key)).ShouldBeEmpty();
         holder.ThrowIfLost();
     }
 

@@ -17,23 +17,23 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Sixty_four_readers_hold_at_once_and_a_writer_gets_in_before_the_readers_that_came_after_it()
+    public async Task Sixty_four_readers_hold_concurrently_and_a_writer_precedes_later_readers()
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server);
         var workers = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
         try
         {
-            await TellAllAsync(workers, "acquire catalog 0 60000 read 8");
+            await SendToAllAsync(workers, "acquire catalog 0 60000 read 8");
             var first = await Task.WhenAll(workers.Select(worker => NextAsync(worker, "granted ", times: 8)));
             (await server.HoldersAsync(Key)).Count.ShouldBe(64);
 
             var writing = peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
             await server.UntilQueuedAsync(Key);
-            await TellAllAsync(workers, "acquire catalog 300000 60000 read");
-            await server.UntilQueuedAsync(Key, places: 1 + Processes);
+            await SendToAllAsync(workers, "acquire catalog 300000 60000 read");
+            await server.UntilQueuedAsync(Key, entries: 1 + Processes);
             writing.IsCompleted.ShouldBeFalse();
-            await TellAllAsync(workers, "release");
+            await SendToAllAsync(workers, "release");
             var writer = await writing.WithPatience();
 
             (await server.HoldersAsync(Key)).ShouldBe([writer.LeaseId]);
@@ -50,7 +50,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task In_a_mixed_run_no_writer_meets_anybody_tokens_rise_and_neither_kind_starves()
+    public async Task Mixed_workload_keeps_writers_exclusive_and_tokens_increasing_without_starvation()
     {
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
@@ -61,13 +61,13 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             var histories = await Task.WhenAll(workers.Select(worker => worker.HistoryAsync()));
 
             var all = histories.SelectMany(history => history).ToArray();
-            all.ShouldBeAlone(held => held.IsWriter);
-            all.ShouldHaveRisingTokens();
+            all.ShouldBeExclusive(held => held.IsWriter);
+            all.ShouldHaveIncreasingTokens();
             histories.ShouldAllBe(history => history.Count >= TasksEach);
             ShouldNotStarve(all);
             var readers = all.Where(held => !held.IsWriter).ToArray();
             var maxWait = all.Max(held => held.Waited);
-            output.WriteLine($"{all.Length - readers.Length} writers, {readers.Length} readers, {readers.MostAtOnce()} concurrently");
+            output.WriteLine($"{all.Length - readers.Length} writers, {readers.Length} readers, {readers.MaxConcurrentHolders()} concurrently");
             output.WriteLine($"longest wait {maxWait.TotalMilliseconds:0} ms");
             await server.UntilNothingIsLeftAsync();
         }
@@ -78,12 +78,12 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     }
 
     // Regardless of machine speed, a starved kind either has no lease in one half of the run or waits many times longer than the other kind.
-    private static void ShouldNotStarve(IReadOnlyCollection<Held> all)
+    private static void ShouldNotStarve(IReadOnlyCollection<LeaseInterval> all)
     {
         var readers = all.Where(held => !held.IsWriter).ToArray();
         var writers = all.Where(held => held.IsWriter).ToArray();
         var middle = all.Min(held => held.From) / 2 + all.Max(held => held.From) / 2;
-        foreach (var kind in (Held[][])[readers, writers])
+        foreach (var kind in (LeaseInterval[][])[readers, writers])
         {
             kind.ShouldContain(held => held.From < middle);
             kind.ShouldContain(held => held.From > middle);
@@ -93,9 +93,9 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         MedianWait(readers).ShouldBeLessThan(10 * MedianWait(writers));
     }
 
-    private static TimeSpan MedianWait(Held[] kind) => kind.Select(held => held.Waited).Order().ElementAt(kind.Length / 2);
+    private static TimeSpan MedianWait(LeaseInterval[] kind) => kind.Select(held => held.Waited).Order().ElementAt(kind.Length / 2);
 
-    private static Task TellAllAsync(WorkerProcess[] workers, string command) => Task.WhenAll(workers.Select(worker => worker.SendAsync(command)));
+    private static Task SendToAllAsync(WorkerProcess[] workers, string command) => Task.WhenAll(workers.Select(worker => worker.SendAsync(command)));
 
     // After the writer releases, a reader can acquire the lock before its process has received the replies to all its own releases.
     private static async Task<FencingToken> GrantedAfterReleasesAsync(WorkerProcess worker)
@@ -108,14 +108,14 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         return FencingToken.Parse(granted["granted ".Length..], null);
     }
 
-    private static async Task<IReadOnlyList<string>> NextAsync(WorkerProcess worker, string what, int times = 1)
+    private static async Task<IReadOnlyList<string>> NextAsync(WorkerProcess worker, string prefix, int times = 1)
     {
         var values = new List<string>();
         while (values.Count < times)
         {
             var line = await worker.NextLineAsync();
-            line.ShouldStartWith(what);
-            values.Add(line[what.Length..]);
+            line.ShouldStartWith(prefix);
+            values.Add(line[prefix.Length..]);
         }
 
         return values;

@@ -15,7 +15,7 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public async Task Holders_that_are_killed_at_random_cost_their_TTL_and_there_are_never_more_than_permits()
+    public async Task Killed_holders_block_their_permits_only_for_the_TTL_and_the_limit_is_never_exceeded()
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server);
@@ -25,7 +25,7 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
         try
         {
             var random = new Random(6);
-            for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Length;)
+            for (var startedAt = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(startedAt) < Length;)
             {
                 await Task.Delay(random.Next(200, 600), TestContext.Current.CancellationToken);
                 var index = random.Next(Processes);
@@ -40,8 +40,8 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
 
             var histories = await Task.WhenAll(killed.Concat(workers).Select(worker => worker.HistoryAsync()));
             var all = histories.SelectMany(history => history).ToArray();
-            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.MostAtOnce()} concurrently");
-            all.MostAtOnce().ShouldBeInRange(1, Permits);
+            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.MaxConcurrentHolders()} concurrently");
+            all.MaxConcurrentHolders().ShouldBeInRange(1, Permits);
             all.Select(held => held.Token).ShouldBeUnique();
             await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
         }

@@ -17,7 +17,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task Acquire_MoreThanThereArePermits_IsRefused()
+    public async Task Acquire_is_rejected_when_all_permits_are_held()
     {
         (await _store.AcquireAsync(Permit(1, of: 2))).ShouldBeGreaterThan(0);
         (await _store.AcquireAsync(Permit(2, of: 2))).ShouldBeGreaterThan(0);
@@ -28,11 +28,11 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_InOneCall_GivesOutNoMoreThanThereAre()
+    public async Task Batched_acquires_do_not_exceed_the_permit_count()
     {
-        var answers = await Task.WhenAll(Enumerable.Range(1, 10).Select(lease => _store.AcquireAsync(Permit(lease, of: 3))));
+        var replies = await Task.WhenAll(Enumerable.Range(1, 10).Select(lease => _store.AcquireAsync(Permit(lease, of: 3))));
 
-        answers.Count(answer => answer > 0).ShouldBe(3);
+        replies.Count(reply => reply > 0).ShouldBe(3);
         (await _store.HoldersAsync()).Length.ShouldBe(3);
     }
 
@@ -41,11 +41,11 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [InlineData("aaa", "s1", 129, true)]
     [InlineData("bbb", "s1", 1, true)]
     [InlineData("aaa", "s2", 3, true)]
-    public async Task Extend_WithWaiters_EndsTheTurnUnlessAllAreKnownToBeItsOwn(string process, string kind, int places, bool othersWait)
+    public async Task Extend_reports_other_waiters_unless_all_are_known_to_belong_to_the_caller(string process, string kind, int waiterCount, bool othersWait)
     {
         var holder = PermitStore.Id("aaa", "1s1");
         await _store.AcquireAsync(holder);
-        await _store.JoinInOneCallAsync([.. Enumerable.Range(2, places).Select(lease => PermitStore.Id(process, $"{lease}{kind}"))]);
+        await _store.JoinInOneCallAsync([.. Enumerable.Range(2, waiterCount).Select(lease => PermitStore.Id(process, $"{lease}{kind}"))]);
 
         var reply = await _store.ExtendAsync(holder);
 
@@ -64,7 +64,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_AHolderWhoDied_GivesItsPermitBack()
+    public async Task Permit_of_an_expired_holder_becomes_available()
     {
         await _store.AcquireAsync(Permit(1, of: 2));
         await _store.AcquireAsync(Permit(2, of: 2));
@@ -76,7 +76,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Acquire_WhenAllWhoHeldAreDead_BeginsAnewWithTheAskersSize()
+    public async Task Semaphore_uses_the_size_of_the_caller_when_all_holders_have_expired()
     {
         await _store.AcquireAsync(Permit(1, of: 1));
         await _store.ExpireAsync(Permit(1, of: 1));
@@ -86,12 +86,12 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Release_LetsInAsManyAsThereArePermitsFree()
+    public async Task Release_admits_as_many_waiters_as_there_are_free_permits()
     {
         await _store.AcquireAsync(Permit(1, of: 2));
         await _store.AcquireAsync(Permit(2, of: 2));
         for (var lease = 3; lease <= 5; lease++)
-            await _store.AskAsync(Permit(lease, of: 2));
+            await _store.PollAsync(Permit(lease, of: 2));
 
         (await _store.ReleaseAsync(Permit(1, of: 2))).ShouldBe(2);
 
@@ -100,7 +100,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Release_OfTheLast_LeavesNothing()
+    public async Task Releasing_the_last_permit_deletes_the_lock_key()
     {
         await _store.AcquireAsync(Permit(1, of: 2));
         await _store.AcquireAsync(Permit(2, of: 2));
@@ -112,7 +112,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Leave_OfTheLast_LeavesNothing()
+    public async Task Leave_by_the_last_holder_deletes_the_lock_key()
     {
         await _store.AcquireAsync(Permit(1, of: 2));
 
@@ -123,7 +123,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
     [Fact]
     [Tier.System]
-    public async Task Size_OfANewerProvider_CountsForAllAndEvictsNobody()
+    public async Task Size_of_a_newer_provider_applies_to_all_callers_and_evicts_no_holder()
     {
         await using var newer = await NewerAsync();
         for (var lease = 1; lease <= 3; lease++)
@@ -141,42 +141,42 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
     [Fact]
     [Tier.System]
-    public async Task Size_OfANewerProviderThatIsGreater_LetsInWhoWaits()
+    public async Task Greater_size_of_a_newer_provider_admits_waiters()
     {
         await using var newer = await NewerAsync();
         await _store.AcquireAsync(Permit(1, of: 1));
-        await _store.AskAsync(Permit(2, of: 1));
+        await _store.PollAsync(Permit(2, of: 1));
 
-        var reply = await newer.AskAsync(Permit(3, of: 3));
+        var reply = await newer.PollAsync(Permit(3, of: 3));
 
-        reply.Result.ShouldBe(AskResult.Granted);
+        reply.Status.ShouldBe(AcquireStatus.Granted);
         reply.HasOtherPermitCount.ShouldBeTrue();
         (await _store.HoldersAsync()).Length.ShouldBe(3);
     }
 
     [Fact]
     [Tier.System]
-    public async Task Size_OfAnOlderProvider_CountsForNobody()
+    public async Task Size_of_an_older_provider_is_ignored()
     {
         await using var newer = await NewerAsync();
         await newer.AcquireAsync(Permit(1, of: 1));
 
         HasOtherPermitCount(await _store.AcquireAsync(Permit(2, of: 5))).ShouldBeTrue();
-        (await _store.AskAsync(Permit(2, of: 5))).ShouldSatisfyAllConditions(
-            reply => reply.Result.ShouldBe(AskResult.QueuedNotSubscribed),
+        (await _store.PollAsync(Permit(2, of: 5))).ShouldSatisfyAllConditions(
+            reply => reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
             reply => reply.HasOtherPermitCount.ShouldBeTrue());
 
         (await _store.HoldersAsync()).ShouldBe([Permit(1, of: 1)]);
     }
 
     [Fact]
-    public async Task Acquire_AsAnotherKind_IsAnErrorThatNamesBoth()
+    public async Task Acquiring_a_semaphore_as_another_kind_fails_and_reports_both_kinds()
     {
         await _store.AcquireAsync(Permit(1, of: 2));
 
         (await Should.ThrowAsync<StoreFailure>(() => _store.AcquireAsync(PermitStore.Id("aaa", "1r")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
-        (await Should.ThrowAsync<StoreFailure>(() => _store.AskAsync(PermitStore.Id("aaa", "1w")))).Message
+        (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(PermitStore.Id("aaa", "1w")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
 
         (await _store.HoldersAsync()).ShouldBe([Permit(1, of: 2)]);

@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Permits;
 public sealed class SemaphoreSizeTests(RedisServerFixture redis)
 {
     [Fact]
-    public async Task Two_providers_that_disagree_on_a_semaphores_size_are_told_once_each()
+    public async Task Two_providers_that_disagree_on_a_semaphore_size_each_log_one_warning()
     {
         var prefix = Providers.NewPrefix();
         var olderLog = new RecordedLog(LogLevel.Warning);
@@ -21,8 +21,8 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
 
         for (var round = 0; round < 3; round++)
         {
-            await using var ofNewer = await newer.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithPatience();
-            await using var ofOlder = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience();
+            await using var newerLease = await newer.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithPatience();
+            await using var olderLease = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience();
         }
 
         olderLog.Count("smtp").ShouldBe(1);

@@ -23,7 +23,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task An_upgrade_that_is_cancelled_while_its_answer_is_on_its_way_leaves_the_reader_its_lease()
+    public async Task Upgrade_canceled_while_its_reply_is_in_flight_keeps_the_read_lease()
     {
         var reader = await ReadAsync(_b);
         using var cancellation = new CancellationTokenSource();
@@ -35,15 +35,15 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
         _b.Network.PassReplies();
 
-        await StillReadsAsync(reader);
+        await ShouldStillHoldReadLockAsync(reader);
     }
 
     [Fact]
-    public async Task An_upgrade_that_is_cancelled_while_its_grant_is_on_its_way_leaves_the_reader_its_full_lease()
+    public async Task Upgrade_canceled_while_its_handoff_is_in_flight_keeps_the_full_read_lease()
     {
         var reader = await ReadAsync(_b);
         using var cancellation = new CancellationTokenSource();
-        var upgrading = await GrantUnheardAsync(reader, cancellation.Token);
+        var upgrading = await HandOffWithoutMessageAsync(reader, cancellation.Token);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
@@ -52,28 +52,28 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         (await Server.LeftAsync(Key, reader.LeaseId))
             .ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a TTL as short as the handoff window would expire while the reader holds the lock");
         _b.Network.PassReplies();
-        await StillReadsAsync(reader);
+        await ShouldStillHoldReadLockAsync(reader);
     }
 
     [Fact]
-    public async Task An_upgrade_whose_time_is_over_while_its_grant_is_on_its_way_leaves_the_reader_its_lease()
+    public async Task Upgrade_that_times_out_while_its_handoff_is_in_flight_keeps_the_read_lease()
     {
         var reader = await ReadAsync(_b);
-        var upgrading = await GrantUnheardAsync(reader, CancellationToken.None, wait: TimeSpan.FromMilliseconds(200));
+        var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None, wait: TimeSpan.FromMilliseconds(200));
 
         _time.Advance(TimeSpan.FromMilliseconds(220));
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         _b.Network.PassReplies();
 
         (await upgrading.WithPatience()).ShouldBeNull();
-        await StillReadsAsync(reader);
+        await ShouldStillHoldReadLockAsync(reader);
     }
 
     [Fact]
-    public async Task A_reader_whose_upgrade_was_granted_unheard_past_its_claim_and_a_renewal_becomes_the_writer()
+    public async Task Upgrade_succeeds_when_its_handoff_message_is_delayed_past_the_window_and_a_renewal()
     {
         var reader = await ReadAsync(_b);
-        var upgrading = await GrantUnheardAsync(reader, CancellationToken.None);
+        var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None);
 
         // This triggers the reader's renewal, which finds that the upgrade has replaced the reader.
         _time.Advance(TimeSpan.FromSeconds(12));
@@ -87,10 +87,10 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_reader_that_is_released_while_its_upgrades_grant_is_on_its_way_ends_both()
+    public async Task Releasing_a_reader_while_its_upgrade_handoff_is_in_flight_releases_both()
     {
         var reader = await ReadAsync(_b);
-        var upgrading = await GrantUnheardAsync(reader, CancellationToken.None);
+        var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None);
 
         var released = reader.ReleaseAsync().AsTask();
         await Server.UntilNothingIsLeftAsync();
@@ -105,7 +105,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
 
     /// <summary>Hands off the lock to B's upgrade by releasing A's reader, while holding back the message to B.</summary>
-    private async Task<Task<ILockLease?>> GrantUnheardAsync(ILockLease reader, CancellationToken cancellation, TimeSpan? wait = null)
+    private async Task<Task<ILockLease?>> HandOffWithoutMessageAsync(ILockLease reader, CancellationToken cancellation, TimeSpan? wait = null)
     {
         var other = await ReadAsync(_a);
         var upgrading = reader.TryUpgradeAsync(wait ?? Long, cancellation).AsTask();
@@ -116,7 +116,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         return upgrading;
     }
 
-    private async Task StillReadsAsync(ILockLease reader)
+    private async Task ShouldStillHoldReadLockAsync(ILockLease reader)
     {
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         await using (await ReadAsync(_b))

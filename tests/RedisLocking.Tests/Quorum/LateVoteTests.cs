@@ -16,7 +16,7 @@ public sealed class LateVoteTests
     private const string Key = "locks:{job}";
 
     [Fact]
-    public async Task Each_attempt_after_a_split_vote_has_its_own_id()
+    public async Task Each_attempt_after_a_split_vote_uses_a_new_lease_ID()
     {
         await using var five = await FiveServers.StartAsync();
         foreach (var server in five.Servers)
@@ -34,7 +34,7 @@ public sealed class LateVoteTests
     }
 
     [Fact]
-    public async Task A_call_for_more_tokens_that_fails_gives_no_vote_back()
+    public async Task Failed_token_request_does_not_release_any_vote()
     {
         const string id = "v1/here/1/aaa/1";
         await using var redis = await RedisServer.StartAsync();
@@ -46,12 +46,12 @@ public sealed class LateVoteTests
         await using var connection = RedisConnection.To(redis.ConnectionString, clock, NullLogger.Instance);
         var server = new QuorumServer("one", connection, keys, host, TimeSpan.FromMinutes(1));
         await ReleaseAnotherAsync();
-        var call = new Answer(keys.Of("job"), id, new BatchedTerms(60_000, Tokens: 1));
+        var call = new AwaitableCall(keys.ForLock("job"), id, new BatchedTerms(60_000, Tokens: 1));
         using var rejoin = new ServerRejoin([server], clock, holdOff: TimeSpan.FromMinutes(1));
         var extension = new QuorumAcquire(call, [server, server, server], clock, extends: true, rejoin);
 
         extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
-        extension.GiveUp();
+        extension.TimeOut();
         extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
 
         await ReleaseAnotherAsync();
@@ -60,7 +60,7 @@ public sealed class LateVoteTests
         // Releases are ordered, so all previous releases have run when the reply to this one arrives.
         Task ReleaseAnotherAsync()
         {
-            var release = new Answer(keys.Of("another"), id);
+            var release = new AwaitableCall(keys.ForLock("another"), id);
             server.Releases.Send(release);
             return release.Reply.WithPatience();
         }

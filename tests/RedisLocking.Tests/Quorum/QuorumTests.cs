@@ -9,7 +9,7 @@ public sealed class QuorumTests
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task One_holds_and_the_other_is_refused_until_it_releases_and_tokens_rise()
+    public async Task Quorum_mutex_is_exclusive_and_its_tokens_increase()
     {
         await using var servers = await FiveServers.StartAsync();
         var first = servers.Open();
@@ -28,7 +28,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task Who_waits_in_another_process_hears_of_the_release()
+    public async Task Quorum_waiter_in_another_process_acquires_the_mutex_after_a_release()
     {
         await using var servers = await FiveServers.StartAsync();
         var lease = await servers.Open().Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -42,7 +42,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task A_release_in_another_logical_database_serves_nobody_here()
+    public async Task Quorum_release_in_another_logical_database_does_not_wake_a_waiter()
     {
         await using var servers = await FiveServers.StartAsync(initialized: false);
         var staging = Open(1);
@@ -69,7 +69,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task Of_many_who_ask_at_once_and_do_not_wait_one_wins()
+    public async Task Exactly_one_concurrent_caller_acquires_the_quorum_mutex()
     {
         await using var servers = await FiveServers.StartAsync();
         var processes = Enumerable.Range(0, 5).Select(_ => servers.Open()).ToArray();
@@ -86,7 +86,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task With_two_of_five_dead_locks_are_held_renewed_waited_for_and_released()
+    public async Task Quorum_mutex_works_while_two_of_five_servers_are_down()
     {
         await using var servers = await FiveServers.StartAsync();
         var first = servers.Open();
@@ -105,7 +105,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task With_three_of_five_dead_nothing_is_granted_and_what_is_held_is_lost_before_its_ttl()
+    public async Task Acquire_fails_and_held_leases_are_lost_while_three_of_five_servers_are_down()
     {
         await using var servers = await FiveServers.StartAsync();
         var locks = servers.Open(options => options.OperationDeadline = TimeSpan.FromSeconds(8));
@@ -119,7 +119,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task A_server_that_comes_back_empty_votes_for_nobody_until_the_longest_ttl_has_passed()
+    public async Task Server_that_restarts_empty_does_not_vote_until_the_hold_off_expires()
     {
         await using var servers = await FiveServers.StartAsync();
         var locks = servers.Open(options => (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(5)));
@@ -137,7 +137,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public async Task What_a_quorum_does_not_offer_says_so()
+    public async Task Quorum_provider_throws_for_unsupported_features_and_a_TTL_above_the_hold_off()
     {
         await using var servers = await FiveServers.StartAsync(initialized: false);
         var locks = servers.Open();

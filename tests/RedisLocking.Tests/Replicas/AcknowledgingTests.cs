@@ -40,10 +40,10 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_is_cancelled_meanwhile_leaves_and_the_grant_is_given_back()
+    public async Task Cancellation_during_acknowledgment_releases_the_lock()
     {
         using var cancellation = new CancellationTokenSource();
-        var cancelled = await GrantedAsync(Long, cancellationToken: cancellation.Token);
+        var cancelled = await StartUnacknowledgedAcquireAsync(Long, cancellationToken: cancellation.Token);
 
         await cancellation.CancelAsync();
 
@@ -53,10 +53,10 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_is_cancelled_meanwhile_leaves_it_to_the_next_one_of_the_process()
+    public async Task Cancellation_during_acknowledgment_leaves_the_lock_to_the_next_local_waiter()
     {
         using var cancellation = new CancellationTokenSource();
-        var cancelled = await GrantedAsync(Long, cancellationToken: cancellation.Token);
+        var cancelled = await StartUnacknowledgedAcquireAsync(Long, cancellationToken: cancellation.Token);
         var next = _locks.Mutex("order:42").AcquireAsync(Long).AsTask();
 
         await cancellation.CancelAsync();
@@ -68,9 +68,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whose_wait_ends_meanwhile_has_the_lock_when_it_is_acknowledged()
+    public async Task Caller_whose_wait_expires_during_acknowledgment_still_acquires_the_lock()
     {
-        var waiting = await GrantedAsync(TimeSpan.FromMilliseconds(50));
+        var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.FromMilliseconds(50));
         await Task.Delay(TimeSpan.FromMilliseconds(200));
         waiting.IsCompleted.ShouldBeFalse();
 
@@ -80,9 +80,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_asks_once_meanwhile_is_refused_when_it_is_acknowledged()
+    public async Task TryAcquire_during_acknowledgment_gets_a_conflict_when_the_acknowledgment_succeeds()
     {
-        var first = await GrantedAsync(Long);
+        var first = await StartUnacknowledgedAcquireAsync(Long);
         var second = _locks.Mutex("order:42").TryAcquireAsync().AsTask();
         second.IsCompleted.ShouldBeFalse();
 
@@ -93,12 +93,12 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_asks_once_meanwhile_is_told_too_when_it_is_not_acknowledged()
+    public async Task TryAcquire_during_acknowledgment_throws_when_the_acknowledgment_fails()
     {
-        await using var locks = Open(_network.Endpoint, patience: TimeSpan.FromSeconds(1));
+        await using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
         await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
         _servers.Replicas[0].Pause();
-        var first = await GrantedAsync(Long, locks: locks);
+        var first = await StartUnacknowledgedAcquireAsync(Long, locks: locks);
         var second = locks.Mutex("order:42").TryAcquireAsync().AsTask();
 
         _network.PassReplies();
@@ -109,9 +109,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_provider_that_closes_meanwhile_tells_who_waits_and_gives_the_grant_back()
+    public async Task Closing_the_provider_during_acknowledgment_fails_the_waiter_and_releases_the_lock()
     {
-        var waiting = await GrantedAsync(Long);
+        var waiting = await StartUnacknowledgedAcquireAsync(Long);
 
         var closing = _locks.DisposeAsync().AsTask();
 
@@ -122,9 +122,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_grant_whose_time_is_over_meanwhile_starts_nobody()
+    public async Task Acquire_fails_when_the_TTL_expires_during_acknowledgment()
     {
-        var waiting = await GrantedAsync(TimeSpan.Zero, ttl: TimeSpan.FromSeconds(2));
+        var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, ttl: TimeSpan.FromSeconds(2));
         await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
 
         _network.PassReplies();
@@ -133,9 +133,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_caller_with_time_left_gets_another_grant_if_the_time_of_the_first_is_over()
+    public async Task Waiting_caller_retries_when_the_TTL_expires_during_acknowledgment()
     {
-        var waiting = await GrantedAsync(Long, ttl: TimeSpan.FromSeconds(2));
+        var waiting = await StartUnacknowledgedAcquireAsync(Long, ttl: TimeSpan.FromSeconds(2));
         await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
         var first = (await _servers.Primary.CliAsync("GET", "locks:token")).Number;
 
@@ -146,7 +146,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_connection_that_breaks_meanwhile_is_asked_again_when_it_is_back()
+    public async Task Acknowledgment_is_retried_after_its_connection_is_restored()
     {
         var cut = _network.CutAfterNextRequestContaining("WAIT");
 
@@ -158,7 +158,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_stops_answering_is_unavailable_within_the_deadline_and_what_it_granted_is_swept()
+    public async Task Acquire_fails_and_the_lock_is_swept_when_the_acknowledgment_gets_no_reply()
     {
         await using var locks = Open(_network.Endpoint, TimeSpan.FromSeconds(1));
         await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
@@ -171,10 +171,10 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Replicas_of_another_server_than_the_one_that_granted_acknowledge_nothing()
+    public async Task Acknowledgment_fails_on_a_server_other_than_the_one_that_granted_the_lock()
     {
         await using var another = await RedisServer.StartAsync();
-        await using var locks = Open(another.ConnectionString, patience: TimeSpan.FromMilliseconds(50));
+        await using var locks = Open(another.ConnectionString, replicaTimeout: TimeSpan.FromMilliseconds(50));
 
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithPatience()))
             .Message.ShouldContain("does not have the lease");
@@ -183,7 +183,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_the_right_to_wait_it_says_which_right_is_lacking()
+    public async Task Acquire_reports_a_missing_permission_when_WAIT_is_denied()
     {
         await _servers.Primary.CliAsync("ACL", "SETUSER", "default", "-wait");
 
@@ -194,21 +194,21 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     }
 
     /// <summary>Starts an acquire that Redis grants, and holds back its acknowledgment.</summary>
-    private async Task<Task<ILockLease>> GrantedAsync(
+    private async Task<Task<ILockLease>> StartUnacknowledgedAcquireAsync(
         TimeSpan wait, TimeSpan? ttl = null, RedisLockProvider? locks = null, CancellationToken cancellationToken = default)
     {
         _network.HoldReplies();
         var before = _network.ScriptCalls;
-        var asking = (locks ?? _locks).Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(wait, cancellationToken).AsTask();
+        var acquiring = (locks ?? _locks).Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(wait, cancellationToken).AsTask();
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > before, "the acknowledgement was requested");
-        return asking;
+        return acquiring;
     }
 
-    private RedisLockProvider Open(string acknowledging, TimeSpan? deadline = null, TimeSpan? patience = null) => new(_connection, new RedisLockOptions
+    private RedisLockProvider Open(string acknowledging, TimeSpan? deadline = null, TimeSpan? replicaTimeout = null) => new(_connection, new RedisLockOptions
     {
         ConnectionString = acknowledging,
         ReplicaAcks = 2,
-        ReplicaTimeout = patience ?? TimeSpan.FromSeconds(3),
+        ReplicaTimeout = replicaTimeout ?? TimeSpan.FromSeconds(3),
         OperationDeadline = deadline ?? Patience.ForCall,
     });
 }

@@ -4,7 +4,7 @@ namespace RedisLocking.Tests.Replicas;
 
 /// <summary>Tests <c>ReplicaAcks</c> and <c>RestartHoldOff</c> in a Cluster, where the primary depends on the lock.</summary>
 [Tier.System]
-public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.CalmCluster fixture) : IClassFixture<ClusterFailoverOptionsTests.CalmCluster>
+public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.TolerantCluster fixture) : IClassFixture<ClusterFailoverOptionsTests.TolerantCluster>
 {
     // These names map to slots 3300, 7365, and 15495, one on each primary.
     private static readonly string[] Names = ["b", "c", "a"];
@@ -14,9 +14,9 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     private RedisCluster Cluster => fixture.Cluster;
 
     [Fact]
-    public async Task Many_grants_of_all_primaries_are_acknowledged_at_once()
+    public async Task Concurrent_acquisitions_on_all_primaries_are_acknowledged()
     {
-        await using var locks = Acknowledging(TimeSpan.FromSeconds(5));
+        await using var locks = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
 
         var leases = await Task.WhenAll(
             Enumerable.Range(0, 60).Select(number => OutsideOfTheFlow.RunAsync(() => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())));
@@ -26,11 +26,11 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     }
 
     [Fact]
-    public async Task A_stopped_replica_stops_the_grants_of_its_primary_and_no_others()
+    public async Task Paused_replica_blocks_acquisitions_only_on_its_own_primary()
     {
-        await using var impatient = Acknowledging(TimeSpan.FromMilliseconds(100));
-        await using var patient = Acknowledging(TimeSpan.FromSeconds(5));
-        await GrantsAsync(patient, Names);
+        await using var impatient = OpenWithReplicaAcks(TimeSpan.FromMilliseconds(100));
+        await using var patient = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
+        await AcquireAndReleaseAsync(patient, Names);
         await Eventually.BecomesTrueAsync(() => IsGrantedAsync(impatient, Names[0]), "the clients are connected");
         var replica = await Cluster.ReplicaOfAsync(await PrimaryOfAsync(Names[0]));
         replica.Pause();
@@ -38,8 +38,8 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
         {
             // A WAIT without a key could reach any node.
             for (var attempt = 0; attempt < 6; attempt++)
-                (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(impatient, Names[0]))).Message.ShouldContain("only 0 of 1 replicas");
-            await GrantsAsync(patient, Names[1..]);
+                (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(impatient, Names[0]))).Message.ShouldContain("only 0 of 1 replicas");
+            await AcquireAndReleaseAsync(patient, Names[1..]);
         }
         finally
         {
@@ -48,11 +48,11 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     }
 
     [Fact]
-    public async Task Acknowledgements_follow_a_failover_and_a_moved_slot()
+    public async Task Acknowledgments_follow_a_failover_and_a_slot_migration()
     {
         const string Moved = "moved";
-        await using var locks = Acknowledging(TimeSpan.FromSeconds(5));
-        await GrantsAsync(locks, [.. Names, Moved]);
+        await using var locks = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
+        await AcquireAndReleaseAsync(locks, [.. Names, Moved]);
 
         await SwitchOverAsync(await PrimaryOfAsync(Names[0]));
         var from = await PrimaryOfAsync(Moved);
@@ -66,15 +66,15 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     }
 
     [Fact]
-    public async Task A_promoted_node_is_held_off_in_all_of_its_slots_at_once_and_the_others_grant()
+    public async Task Promoted_node_is_held_off_in_all_its_slots_while_other_nodes_grant_locks()
     {
         await using var locks = Open(options => options.RestartHoldOff = TimeSpan.FromMinutes(10));
         await locks.InitializeAsync();
-        await GrantsAsync(locks, Names);
+        await AcquireAndReleaseAsync(locks, Names);
         var promoted = await SwitchOverAsync(await PrimaryOfAsync(Names[0]));
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(locks, Names[0]))).Message.ShouldContain("grants nothing for another");
-        await GrantsAsync(locks, Names[1..]);
+        (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(locks, Names[0]))).Message.ShouldContain("grants nothing for another");
+        await AcquireAndReleaseAsync(locks, Names[1..]);
 
         // Another test might have moved one slot away.
         await Eventually.BecomesTrueAsync(
@@ -82,7 +82,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
             "all slots of the node are held off");
         var mark = (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Texts[0]!;
         await promoted.CliAsync("SET", mark, (await promoted.CliAsync("GET", mark)).Text!.Split('/')[0] + "/0");
-        await GrantsAsync(locks, mark.Split('{', '}')[1]);
+        await AcquireAndReleaseAsync(locks, mark.Split('{', '}')[1]);
     }
 
     private async Task<RedisServer> PrimaryOfAsync(string name) => await Cluster.PrimaryOfAsync(await Cluster.SlotOfAsync(name));
@@ -102,16 +102,16 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
         return (await replica.SendAsync("GET", $"{_prefix}:{{{name}}}")).Text;
     }
 
-    private static async Task GrantsAsync(RedisLockProvider locks, params string[] names)
+    private static async Task AcquireAndReleaseAsync(RedisLockProvider locks, params string[] names)
     {
         foreach (var name in names)
             await (await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience()).DisposeAsync();
     }
 
     private static Task<bool> IsGrantedAsync(RedisLockProvider locks, string name) =>
-        GrantsAsync(locks, name).ContinueWith(granted => granted.Exception is null, TaskScheduler.Default);
+        AcquireAndReleaseAsync(locks, name).ContinueWith(granted => granted.Exception is null, TaskScheduler.Default);
 
-    private RedisLockProvider Acknowledging(TimeSpan patience) => Open(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, patience));
+    private RedisLockProvider OpenWithReplicaAcks(TimeSpan replicaTimeout) => Open(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, replicaTimeout));
 
     private RedisLockProvider Open(Action<RedisLockOptions> configure)
     {
@@ -122,7 +122,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     }
 
     /// <summary>A Cluster whose node timeout is long enough that a paused replica or a busy machine isn't treated as a failure.</summary>
-    public sealed class CalmCluster : IAsyncLifetime
+    public sealed class TolerantCluster : IAsyncLifetime
     {
         public RedisCluster Cluster { get; private set; } = null!;
 

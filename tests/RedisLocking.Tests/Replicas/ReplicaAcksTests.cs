@@ -26,7 +26,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_granted_is_on_every_replica_that_was_asked_for()
+    public async Task Acquired_lock_is_present_on_every_required_replica()
     {
         for (var round = 0; round < 50; round++)
         {
@@ -38,9 +38,9 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_job_is_not_reported_as_complete_until_the_replicas_have_that()
+    public async Task Job_is_not_reported_as_complete_until_the_replicas_acknowledge_it()
     {
-        await using var locks = OpenHasty(milliseconds: 500);
+        await using var locks = OpenWithReplicaTimeout(milliseconds: 500);
         var waits = 0;
         var call = locks.Job("report", new() { Lease = new() { Ttl = Long } }).RunOnceAsync(DateTimeOffset.UnixEpoch.AddSeconds(7), async (_, _) =>
         {
@@ -59,7 +59,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_kind_of_lock_is_granted_waited_for_and_released()
+    public async Task Every_kind_of_lock_can_be_acquired_waited_for_and_released_with_ReplicaAcks()
     {
         await using var another = _servers.Open(replicaAcks: 1);
         foreach (var (here, there) in (IEnumerable<(IDistributedLock, IDistributedLock)>)
@@ -84,14 +84,14 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_a_replica_is_stopped_nothing_is_granted_and_nothing_is_left_locked()
+    public async Task Acquire_fails_and_leaves_no_lock_held_while_a_replica_is_paused()
     {
-        await using var locks = OpenHasty(milliseconds: 500); // Enough for the other replica to respond on a busy machine.
+        await using var locks = OpenWithReplicaTimeout(milliseconds: 500); // Enough for the other replica to respond on a busy machine.
         _servers.Replicas[1].Pause();
 
-        foreach (var one in (IDistributedLock[])[locks.Mutex("a"), locks.WriteLock("b"), locks.Semaphore("c", 3), locks.AllOf("d", "e")])
+        foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("a"), locks.WriteLock("b"), locks.Semaphore("c", 3), locks.AllOf("d", "e")])
         {
-            var failure = await Should.ThrowAsync<LockUnavailableException>(() => one.TryAcquireAsync().WithPatience());
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithPatience());
             failure.Message.ShouldContain("was granted, but released again, because only 1 of 2 replicas acknowledged it within 500 ms");
             await _servers.UntilNoLockIsLeftAsync();
         }
@@ -102,13 +102,13 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_and_is_handed_a_lock_that_is_not_acknowledged_is_told_and_the_next_one_has_it()
+    public async Task Unacknowledged_handoff_fails_its_waiter_and_the_next_waiter_acquires_the_lock()
     {
         await using var holding = Providers.Open(_servers.Primary);
         await using var next = Providers.Open(_servers.Primary);
         var holder = await holding.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var hasty = OpenHasty(milliseconds: 50); // Fail quickly, because the handoff window is short.
-        var waiting = hasty.Mutex("order:42").AcquireAsync(Long).AsTask();
+        await using var shortTimeout = OpenWithReplicaTimeout(milliseconds: 50); // Fail quickly, because the handoff window is short.
+        var waiting = shortTimeout.Mutex("order:42").AcquireAsync(Long).AsTask();
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 1);
         var behind = next.Mutex("order:42").AcquireAsync(Long).AsTask();
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 2);
@@ -122,7 +122,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_upgrade_that_is_not_acknowledged_leaves_the_reader()
+    public async Task Unacknowledged_upgrade_keeps_the_read_lease()
     {
         await using var locks = _servers.Open(replicaAcks: 2, options => options.ReplicaTimeout = TimeSpan.FromSeconds(1));
         var reader = (IReadWriteLease)await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -142,7 +142,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handle_that_is_not_acknowledged_is_given_to_nobody()
+    public async Task Unacknowledged_detach_returns_no_handle()
     {
         await using var locks = _servers.Open(
             replicaAcks: 2, options => (options.ReplicaTimeout, options.OperationDeadline) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
@@ -155,7 +155,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Many_grants_of_a_moment_wait_for_replicas_together()
+    public async Task Concurrent_acquisitions_share_WAIT_commands()
     {
         const int workers = 64, each = 20;
         await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience())
@@ -172,7 +172,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lock_that_passes_from_waiter_to_waiter_in_the_process_is_acknowledged_once()
+    public async Task Lock_that_is_passed_within_the_process_is_acknowledged_only_once()
     {
         const int waiters = 100;
         var holder = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -186,7 +186,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_the_option_no_replica_is_asked_and_no_key_is_written()
+    public async Task Without_ReplicaAcks_no_WAIT_is_sent_and_no_extra_key_is_written()
     {
         await using var locks = Providers.Open(_servers.Primary);
         var before = await _servers.CallsAsync("wait");
@@ -197,6 +197,6 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         (await _servers.Primary.KeysAsync()).ShouldBe(["locks:token"]);
     }
 
-    private RedisLockProvider OpenHasty(int milliseconds) =>
+    private RedisLockProvider OpenWithReplicaTimeout(int milliseconds) =>
         _servers.Open(replicaAcks: 2, options => options.ReplicaTimeout = TimeSpan.FromMilliseconds(milliseconds));
 }

@@ -22,7 +22,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_few_leave_at_once_and_after_them_as_many_together_as_are_on_their_way()
+    public async Task First_calls_are_sent_immediately_and_later_batches_grow_with_the_number_in_flight()
     {
         HoldReplies();
 
@@ -39,7 +39,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task What_waits_leaves_with_an_answer_to_what_left_before()
+    public async Task Queued_calls_are_sent_when_a_reply_arrives()
     {
         HoldReplies();
         Acquire(4 + 2);
@@ -51,7 +51,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Calls_of_all_kinds_leave_together()
+    public async Task Calls_of_different_kinds_are_dispatched_together()
     {
         var first = await _peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).WithPatience();
         var second = await _peer.Locks.Mutex("second").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -70,7 +70,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_release_is_sent_before_the_acquires_that_leave_with_it()
+    public async Task Release_is_sent_before_the_acquires_in_the_same_dispatch()
     {
         var held = await _peer.Locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithPatience();
         HoldReplies();
@@ -85,7 +85,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Where_the_network_is_slow_a_call_does_not_wait_for_company()
+    public async Task Call_does_not_wait_for_a_batch_on_a_slow_network()
     {
         HoldReplies();
         Acquire(4 + 1);
@@ -99,7 +99,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task No_more_than_eight_departures_are_on_their_way()
+    public async Task At_most_eight_dispatches_are_in_flight()
     {
         HoldReplies();
         for (var call = 0; call < 20; call++)
@@ -113,7 +113,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Calls_with_different_TTLs_leave_together_although_each_needs_a_batch()
+    public async Task Calls_with_different_TTLs_are_dispatched_together_in_separate_batches()
     {
         HoldReplies();
 

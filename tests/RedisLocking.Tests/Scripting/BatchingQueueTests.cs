@@ -12,8 +12,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     private const int Count = 160;
 
     // Regardless of timing, 8 to 64 calls are sent before the first reply and the next 64 are sent when it arrives. This index is always in that batch.
-    private const int InCompany = 68;
-    private const string InCompanyKey = "locks:{n68}";
+    private const int BatchedIndex = 68;
+    private const string BatchedKey = "locks:{n68}";
 
     private Peer _peer = null!;
 
@@ -24,10 +24,10 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Acquires_and_releases_that_come_together_travel_together()
+    public async Task Concurrent_acquires_and_releases_are_batched()
     {
         var before = _peer.Network.ScriptCalls;
-        var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
+        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
         leases.Select(lease => lease!.FencingToken).ShouldBeUnique();
         leases.Select(lease => lease!.LeaseId).ShouldBeUnique();
@@ -44,74 +44,74 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_key_of_another_type_fails_its_own_lock_with_its_own_message_and_not_its_company()
+    public async Task Key_with_foreign_data_fails_only_its_own_call_in_a_batch()
     {
-        await Server.CliAsync("RPUSH", InCompanyKey, "somebody's list");
+        await Server.CliAsync("RPUSH", BatchedKey, "somebody's list");
         await Server.CliAsync("SET", "locks:{n70}", "somebody's text");
 
-        var acquires = await TravelAsync();
+        var acquires = await StartBatchedAcquiresAsync();
 
-        foreach (var (index, why) in new[] { (InCompany, "holds what this version did not write"), (70, "no lease id") })
+        foreach (var (index, reason) in new[] { (BatchedIndex, "holds what this version did not write"), (70, "no lease id") })
         {
             var failure = await Should.ThrowAsync<LockUnavailableException>(() => acquires[index].WithPatience());
             failure.Name.Value.ShouldBe($"n{index}");
-            failure.Message.ShouldContain(why);
+            failure.Message.ShouldContain(reason);
         }
 
-        var leases = await Task.WhenAll(acquires.Where((_, index) => index is not (InCompany or 70))).WithPatience();
+        var leases = await Task.WhenAll(acquires.Where((_, index) => index is not (BatchedIndex or 70))).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
         await ReleaseAsync(leases);
-        (await Server.KeysAsync()).ShouldBe(["locks:token", InCompanyKey, "locks:{n70}"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey, "locks:{n70}"]);
     }
 
     [Fact]
-    public async Task A_held_lock_refuses_its_own_call_and_not_its_company()
+    public async Task Held_lock_causes_a_conflict_only_for_its_own_call_in_a_batch()
     {
-        await Server.CliAsync("SET", InCompanyKey, "v1/other/1/zzz/1", "PX", "60000");
+        await Server.CliAsync("SET", BatchedKey, "v1/other/1/zzz/1", "PX", "60000");
 
-        var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
+        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithPatience();
 
-        leases.Select((lease, index) => (Granted: lease != null, index)).ShouldAllBe(result => result.Granted == (result.index != InCompany));
+        leases.Select((lease, index) => (Granted: lease != null, index)).ShouldAllBe(result => result.Granted == (result.index != BatchedIndex));
         await ReleaseAsync(leases);
     }
 
     [Fact]
-    public async Task An_acquire_that_is_cancelled_while_it_travels_with_company_is_given_back_and_its_company_stays()
+    public async Task Acquire_that_is_canceled_in_flight_is_released_without_affecting_its_batch()
     {
         using var cancellation = new CancellationTokenSource();
-        var acquires = await TravelAsync(cancelled: (InCompany, cancellation.Token), run: async () =>
+        var acquires = await StartBatchedAcquiresAsync(cancelled: (BatchedIndex, cancellation.Token), run: async () =>
         {
-            await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains(InCompanyKey), "the call has run");
+            await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains(BatchedKey), "the call has run");
             await cancellation.CancelAsync();
         });
 
-        await Should.ThrowAsync<OperationCanceledException>(() => acquires[InCompany].WithPatience());
-        var leases = await Task.WhenAll(acquires.Where((_, index) => index != InCompany)).WithPatience();
+        await Should.ThrowAsync<OperationCanceledException>(() => acquires[BatchedIndex].WithPatience());
+        var leases = await Task.WhenAll(acquires.Where((_, index) => index != BatchedIndex)).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
-        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(InCompanyKey), "the canceled acquire was released");
-        await Eventually.BecomesTrueAsync(() => _peer.Locks.Sweeping == 0, "nothing is swept");
+        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(BatchedKey), "the canceled acquire was released");
+        await Eventually.BecomesTrueAsync(() => _peer.Locks.SweepCount == 0, "nothing is swept");
         foreach (var lease in leases)
             lease!.ThrowIfLost();
         await ReleaseAsync(leases);
     }
 
     [Fact]
-    public async Task Releases_beside_a_lock_whose_queue_is_of_another_type_are_answered_each_for_itself()
+    public async Task Batched_releases_succeed_when_the_queue_key_of_one_lock_has_the_wrong_type()
     {
-        var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
-        await Server.CliAsync("APPEND", InCompanyKey, "+");
-        await Server.CliAsync("SET", InCompanyKey + ":queue", "somebody's text");
+        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithPatience();
+        await Server.CliAsync("APPEND", BatchedKey, "+");
+        await Server.CliAsync("SET", BatchedKey + ":queue", "somebody's text");
 
         _peer.Network.HoldReplies();
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
         _peer.Network.PassReplies();
 
         (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
-        (await Server.KeysAsync()).ShouldBe(["locks:token", InCompanyKey + ":queue"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey + ":queue"]);
     }
 
     [Fact]
-    public async Task Renewals_that_are_due_together_travel_together_and_a_lost_lock_is_lost_alone()
+    public async Task Lock_that_is_lost_in_a_renewal_batch_does_not_affect_the_others()
     {
         await using var renewing = await Peer.OpenAsync(Server, "short", options => options.Ttl = TimeSpan.FromSeconds(3));
         var leases = new List<ILockLease>();
@@ -131,11 +131,11 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     /// Starts acquiring n0, n1, and so on while replies are held back. The first few calls are sent immediately, and the others are batched when the
     /// first reply arrives. The reply to that batch is held back until <paramref name="run"/> completes.
     /// </summary>
-    private async Task<Task<ILockLease?>[]> TravelAsync((int Index, CancellationToken Token)? cancelled = null, Func<Task>? run = null)
+    private async Task<Task<ILockLease?>[]> StartBatchedAcquiresAsync((int Index, CancellationToken Token)? cancelled = null, Func<Task>? run = null)
     {
         _peer.Network.HoldReplies();
         var acquires = Enumerable.Range(0, Count)
-            .Select(index => _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancelled is { } one && one.Index == index ? one.Token : default).AsTask())
+            .Select(index => _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancelled is { } target && target.Index == index ? target.Token : default).AsTask())
             .ToArray();
 
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");

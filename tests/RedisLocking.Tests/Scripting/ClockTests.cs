@@ -27,7 +27,7 @@ public sealed class ClockTests : IAsyncLifetime
     [Theory]
     [InlineData("locks:waits")]
     [InlineData("locks:{order:42}")]
-    public async Task Scripts_read_the_same_clock_and_leave_no_key(string key)
+    public async Task Scripts_read_the_server_clock_without_TIME_and_leave_no_key(string key)
     {
         await using var connection = await _redis.ConnectAsync();
         var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -39,7 +39,7 @@ public sealed class ClockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Tokens_rise_over_a_lost_counter_within_one_tick_of_the_clock()
+    public async Task Tokens_increase_when_the_counter_is_lost_within_one_clock_tick()
     {
         const string TakeLoseTake = """
 
@@ -55,7 +55,7 @@ public sealed class ClockTests : IAsyncLifetime
 
     [Fact]
     [Tier.System]
-    public async Task The_permit_of_a_dead_holder_ends_and_the_other_one_stays()
+    public async Task Permit_of_a_dead_holder_expires_without_TIME_and_the_other_permit_remains()
     {
         await using var living = await _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
         var dead = await OutsideOfTheFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).AsTask());

@@ -16,14 +16,14 @@ public sealed class ExpiryInScriptTests(RedisServerFixture redis)
     private string Counter => $"{_prefix}:token";
 
     [Fact]
-    public Task Acquiring_leaves_no_broken_lock() => ExpireAtEachStepAsync(MutexScripts.All.Acquire.Text, [Counter, Lock], [Ttl, "2", Caller]);
+    public Task Acquire_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(MutexScripts.All.Acquire.Text, [Counter, Lock], [Ttl, "2", Caller]);
 
     [Fact]
-    public Task Asking_leaves_no_broken_lock() => ExpireAtEachStepAsync(
-        MutexScripts.All.Ask.Text, [Lock, $"{Lock}:queue", Counter], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
+    public Task Poll_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(
+        MutexScripts.All.Poll.Text, [Lock, $"{Lock}:queue", Counter], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
 
     [Fact]
-    public Task Pinning_leaves_no_broken_lock() => ExpireAtEachStepAsync(MutexScripts.Pin.Text, [Lock], [Holder, Ttl]);
+    public Task Pin_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(MutexScripts.Pin.Text, [Lock], [Holder, Ttl]);
 
     private async Task ExpireAtEachStepAsync(string script, string[] keys, string[] arguments)
     {

@@ -8,16 +8,16 @@ namespace RedisLocking.Tests.Scripting;
 public sealed class FlushTests
 {
     [Fact]
-    public async Task After_many_slow_answers_a_call_that_would_wait_for_a_batch_is_sent()
+    public async Task After_many_slow_replies_a_call_is_sent_without_waiting_for_a_batch()
     {
         await using var server = await RedisServer.StartAsync();
         var time = new ManualTime();
         await using var peer = await Peer.OpenAsync(server, time: time);
         List<ILockLease> leases = [];
-        for (var answer = 0; answer < 32; answer++)
+        for (var round = 0; round < 32; round++)
         {
             peer.Network.HoldReplies();
-            var slow = await AcquireUnansweredAsync($"slow:{answer}");
+            var slow = await StartAcquireAsync($"slow:{round}");
             time.Advance(TimeSpan.FromMilliseconds(1));
             peer.Network.PassReplies();
             leases.Add(await slow.WithPatience());
@@ -27,7 +27,7 @@ public sealed class FlushTests
         peer.Network.HoldReplies();
         List<Task<ILockLease>> calls = [];
         for (var call = 0; call < 5; call++)
-            calls.Add(await AcquireUnansweredAsync($"order:{call}"));
+            calls.Add(await StartAcquireAsync($"order:{call}"));
 
         (await server.KeysAsync()).ShouldContain("locks:{order:4}");
         peer.Network.PassReplies();
@@ -35,7 +35,7 @@ public sealed class FlushTests
         foreach (var lease in leases)
             await lease.DisposeAsync();
 
-        async Task<Task<ILockLease>> AcquireUnansweredAsync(string name)
+        async Task<Task<ILockLease>> StartAcquireAsync(string name)
         {
             var acquiring = peer.Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).AsTask();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 1, $"Redis has granted {name}");

@@ -12,14 +12,14 @@ public sealed class HashSlotTests
     [InlineData("foo", 12182)]
     [InlineData("bar", 5061)]
     [InlineData("hello", 866)]
-    public void Of_KnownTags_IsTheSpecifiedSlot(string tag, int slot) => HashSlot.Of(Encoding.UTF8.GetBytes(tag)).ShouldBe(slot);
+    public void Known_tags_hash_to_the_specified_slots(string tag, int slot) => HashSlot.FromTag(Encoding.UTF8.GetBytes(tag)).ShouldBe(slot);
 
     [Fact]
-    public void TagOf_EverySlot_HashesThereAndIsItsOwn()
+    public void Every_slot_has_a_unique_tag_that_hashes_to_it()
     {
-        var tags = Enumerable.Range(0, HashSlot.Count).Select(HashSlot.TagOf).ToArray();
+        var tags = Enumerable.Range(0, HashSlot.Count).Select(HashSlot.GetTag).ToArray();
 
-        tags.Select(tag => HashSlot.Of(Encoding.UTF8.GetBytes(tag))).ShouldBe(Enumerable.Range(0, HashSlot.Count));
+        tags.Select(tag => HashSlot.FromTag(Encoding.UTF8.GetBytes(tag))).ShouldBe(Enumerable.Range(0, HashSlot.Count));
         tags.Distinct().Count().ShouldBe(HashSlot.Count);
     }
 
@@ -28,10 +28,10 @@ public sealed class HashSlotTests
     [InlineData(0)]
     [InlineData(12182)]
     [InlineData(16383)]
-    public void TagOf_IsTheSmallestNumberOfTheSlot(int slot)
+    public void Tag_of_a_slot_is_the_smallest_number_that_hashes_to_it(int slot)
     {
-        var smallest = Enumerable.Range(0, int.MaxValue).First(number => HashSlot.Of(Encoding.UTF8.GetBytes($"{number}")) == slot);
+        var smallest = Enumerable.Range(0, int.MaxValue).First(number => HashSlot.FromTag(Encoding.UTF8.GetBytes($"{number}")) == slot);
 
-        HashSlot.TagOf(slot).ShouldBe($"{smallest}");
+        HashSlot.GetTag(slot).ShouldBe($"{smallest}");
     }
 }

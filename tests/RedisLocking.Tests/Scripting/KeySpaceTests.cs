@@ -15,26 +15,26 @@ public sealed class KeySpaceTests
     [InlineData("a}:queue", "locks:{a%7D:queue}")]
     [InlineData("line\nbreak", "locks:{line\nbreak}")]
     [InlineData("Zoë 🔒", "locks:{Zoë 🔒}")]
-    public void Lock_AnyName_StaysInItsHashTag(string name, string key) => _keys.Of(name).Lock.ShouldBe(key);
+    public void Lock_name_is_escaped_to_stay_inside_its_hash_tag(string name, string key) => _keys.ForLock(name).Lock.ShouldBe(key);
 
     [Fact]
-    public void Lock_NamesThatLookEscaped_StayDifferent()
+    public void Names_that_look_escaped_map_to_different_keys()
     {
         string[] names = ["{", "%7B", "%257B", "}", "%7D", "%", "%25"];
 
-        names.Select(name => _keys.Of(name).Lock).Distinct().Count().ShouldBe(names.Length);
+        names.Select(name => _keys.ForLock(name).Lock).Distinct().Count().ShouldBe(names.Length);
     }
 
     [Theory]
     [InlineData("order:42")]
     [InlineData("}{")]
     [InlineData("100%25{}")]
-    public void OfKey_TheKeyOfALock_IsThatLock(string name)
+    public void Lock_key_parses_back_to_the_same_lock(string name)
     {
-        var keys = _keys.OfKey(_keys.Of(name).Lock);
+        var keys = _keys.FromKey(_keys.ForLock(name).Lock);
 
         keys.Name.Value.ShouldBe(name);
-        keys.Queue.ShouldBe(_keys.Of(name).Queue);
+        keys.Queue.ShouldBe(_keys.ForLock(name).Queue);
     }
 
     [Theory]
@@ -42,20 +42,20 @@ public sealed class KeySpaceTests
     [InlineData("}{")]
     [InlineData("%")]
     [InlineData("Zoë 🔒")]
-    public void Token_InACluster_SharesTheSlotOfTheLock(string name)
+    public void Token_counter_in_a_Cluster_is_in_the_slot_of_the_lock(string name)
     {
-        var token = (string)_keys.Token(name, cluster: true)!;
+        var token = (string)_keys.GetCounter(name, cluster: true)!;
 
-        SlotOf(token).ShouldBe(SlotOf(_keys.Of(name).Lock));
+        SlotOf(token).ShouldBe(SlotOf(_keys.ForLock(name).Lock));
         token.ShouldStartWith("locks:token:{");
     }
 
     [Fact]
-    public void Token_OnOneServer_IsOneKey() => ((string)_keys.Token("order:42", cluster: false)!).ShouldBe("locks:token");
+    public void Token_counter_on_a_single_server_is_one_key() => ((string)_keys.GetCounter("order:42", cluster: false)!).ShouldBe("locks:token");
 
     private static int SlotOf(string key)
     {
         var open = key.IndexOf('{');
-        return HashSlot.Of(Encoding.UTF8.GetBytes(key[(open + 1)..key.IndexOf('}', open)]));
+        return HashSlot.FromTag(Encoding.UTF8.GetBytes(key[(open + 1)..key.IndexOf('}', open)]));
     }
 }

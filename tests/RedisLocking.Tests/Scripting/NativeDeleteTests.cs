@@ -31,26 +31,26 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Theory]
     [InlineData("DELEX")]
     [InlineData("DELIFEQ")]
-    public async Task A_free_lock_costs_one_script_and_one_command(string command)
+    public async Task Uncontended_lock_costs_one_script_and_one_native_delete(string command)
     {
         _delete.Command = command;
         var locks = await OpenWithCommandAsync();
         var calls = _delete.Calls;
         var all = Network.ScriptCalls;
 
-        await TakeAndReleaseAsync(locks);
+        await AcquireAndReleaseAsync(locks);
 
         (_delete.Calls - calls, Network.ScriptCalls - all).ShouldBe((1, 2));
     }
 
     [Fact]
-    public async Task A_server_without_the_command_never_gets_it()
+    public async Task Native_delete_is_not_sent_to_a_server_that_does_not_support_it()
     {
         _delete.Command = null;
         var locks = Open();
 
         for (var round = 0; round < 5; round++)
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
 
         _delete.Questions.ShouldBePositive();
         _delete.Calls.ShouldBe(0);
@@ -59,15 +59,15 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'delex' command")]
     [InlineData("ERR unsupported command 'DELEX'")]
-    public async Task A_command_that_is_refused_is_tried_once_for_each_question(string error)
+    public async Task Rejected_native_delete_is_tried_at_most_once_per_probe(string error)
     {
         _delete.Error = error;
         var locks = Open();
-        await TakeAndReleaseAsync(locks);
+        await AcquireAndReleaseAsync(locks);
         await Eventually.BecomesTrueAsync(() => _delete.Calls > 0, "the command was tried");
 
         for (var round = 0; round < 5; round++)
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
 
         _delete.Calls.ShouldBeLessThanOrEqualTo(_delete.Questions);
     }
@@ -77,27 +77,27 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [InlineData("NOPERM this user has no permissions to run the 'delex' command", 1)]
     [InlineData("READONLY You can't write against a read only replica.", 3)]
     [InlineData("TRYAGAIN Multiple keys request during rehashing of slot", 3)]
-    public async Task After_a_refusal_the_script_releases_and_only_a_lasting_one_ends_the_use(string error, int expected)
+    public async Task Native_delete_is_disabled_only_after_a_permanent_error(string error, int expected)
     {
         var locks = await OpenWithCommandAsync();
         var calls = _delete.Calls;
-        var questions = _delete.Questions;
+        var probes = _delete.Questions;
         _delete.Error = error;
 
         for (var round = 0; round < 3; round++)
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
 
         // After READONLY, the search for a primary can repeat the probe, whose trial also counts as a call.
-        (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.Questions - questions);
+        (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.Questions - probes);
     }
 
     [Fact]
     [Tier.System]
-    public async Task After_a_failover_the_command_of_the_new_server_is_used()
+    public async Task Native_delete_of_the_new_server_is_used_after_a_failover()
     {
         _delete.Command = null;
         var locks = Open(time: TimeProvider.System);
-        await TakeAndReleaseAsync(locks);
+        await AcquireAndReleaseAsync(locks);
 
         _delete.Command = "DELIFEQ";
         Network.DropConnections();
@@ -107,7 +107,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
     [Fact]
     [Tier.System]
-    public async Task A_proxy_that_closes_the_connection_is_not_asked_again()
+    public async Task Native_delete_is_not_retried_on_a_proxy_that_closes_the_connection()
     {
         var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
         var locks = Open(time: TimeProvider.System);
@@ -115,18 +115,18 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
 
         for (var round = 0; round < 5; round++)
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
 
         (_delete.Questions, _delete.Calls).ShouldBe((1, 1));
     }
 
     [Fact]
     [Tier.System]
-    public async Task A_proxy_that_closes_the_connection_after_its_server_was_upgraded_is_not_asked_again()
+    public async Task Native_delete_is_not_retried_on_a_proxy_that_closes_the_connection_after_a_server_upgrade()
     {
         _delete.Command = null;
         var locks = Open(time: TimeProvider.System);
-        await TakeAndReleaseAsync(locks);
+        await AcquireAndReleaseAsync(locks);
         var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
         _delete.Command = "DELEX";
         Network.DropConnections();
@@ -134,7 +134,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
 
         for (var round = 0; round < 5; round++)
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
 
         _delete.Calls.ShouldBe(1);
     }
@@ -142,16 +142,16 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Theory]
     [InlineData("$COMMAND=")]
     [InlineData("$DELEX=")]
-    public async Task A_client_that_does_not_allow_a_command_still_releases(string commandMap)
+    public async Task Release_works_when_the_command_map_of_the_client_disables_a_command(string commandMap)
     {
         var locks = Open(options => options.ConnectionString += "," + commandMap);
 
         for (var round = 0; round < 5; round++)
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
     }
 
     [Fact]
-    public async Task A_marked_lock_is_handed_off_and_the_next_releases_go_straight_to_the_script()
+    public async Task Lock_with_waiters_is_handed_off_and_the_next_releases_skip_native_delete()
     {
         var locks = await OpenWithCommandAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
@@ -164,15 +164,15 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
         await (await wait.WithPatience()).ReleaseAsync();
-        for (var round = 0; round < NativeDelete.PauseAfterMiss; round++)
-            await TakeAndReleaseAsync(locks);
+        for (var round = 0; round < NativeDelete.SkipCountAfterMiss; round++)
+            await AcquireAndReleaseAsync(locks);
         _delete.Calls.ShouldBe(calls + 1);
-        await TakeAndReleaseAsync(locks);
+        await AcquireAndReleaseAsync(locks);
         _delete.Calls.ShouldBe(calls + 2);
     }
 
     [Fact]
-    public async Task A_lock_that_was_granted_from_the_queue_goes_straight_to_the_script()
+    public async Task Lock_that_was_acquired_from_the_queue_skips_native_delete()
     {
         var locks = await OpenWithCommandAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
@@ -192,7 +192,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
-    public async Task A_long_hold_goes_straight_to_the_script()
+    public async Task Lock_with_a_long_hold_time_skips_native_delete()
     {
         var locks = await OpenWithCommandAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -207,7 +207,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Theory]
     [InlineData("SET")]
     [InlineData("RPUSH")]
-    public async Task A_lost_lease_deletes_nothing(string write)
+    public async Task Native_delete_of_a_lost_lease_deletes_nothing(string write)
     {
         var locks = await OpenWithCommandAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -223,7 +223,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
     [Fact]
     [Tier.System]
-    public async Task A_lost_answer_is_unknown_and_not_a_lost_lease()
+    public async Task Lost_reply_to_a_native_delete_is_reported_as_an_outage_rather_than_a_lost_lease()
     {
         var locks = await OpenWithCommandAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -236,7 +236,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
-    public async Task Leaders_and_permits_keep_their_scripts_and_a_lock_of_a_session_uses_the_command()
+    public async Task Native_delete_is_used_for_session_locks_but_not_for_leaders_or_permits()
     {
         var locks = await OpenWithCommandAsync();
         var calls = _delete.Calls;
@@ -255,7 +255,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
-    public async Task The_command_is_used_with_a_hold_off()
+    public async Task Native_delete_is_used_with_RestartHoldOff()
     {
         var locks = Open(options => options.RestartHoldOff = TimeSpan.FromMinutes(1));
         await locks.InitializeAsync();
@@ -263,7 +263,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await UntilCommandIsUsedAsync(locks);
     }
 
-    private async Task TakeAndReleaseAsync(RedisLockProvider locks)
+    private async Task AcquireAndReleaseAsync(RedisLockProvider locks)
     {
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -281,7 +281,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     private Task UntilCommandIsUsedAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
         async () =>
         {
-            await TakeAndReleaseAsync(locks);
+            await AcquireAndReleaseAsync(locks);
             return _delete.Calls > _delete.Questions + 3;
         },
         "releases use the command");

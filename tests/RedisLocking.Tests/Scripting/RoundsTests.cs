@@ -9,32 +9,32 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Unit]
 public sealed class RoundsTests
 {
-    private readonly TaskCompletionSource _answered = new();
+    private readonly TaskCompletionSource _canReply = new();
     private readonly List<string> _sent = [];
     private readonly Rounds<string, string> _rounds;
 
-    public RoundsTests() => _rounds = new(mostRequests: 2, (_, requests) =>
+    public RoundsTests() => _rounds = new(maxRequests: 2, (_, requests) =>
     {
         lock (_sent)
             _sent.Add(string.Concat(requests));
-        return requests.Contains("!") ? throw new ObjectDisposedException("client") : requests.Select(AnswerAsync);
+        return requests.Contains("!") ? throw new ObjectDisposedException("client") : requests.Select(ReplyAsync);
     });
 
     [Fact]
-    public async Task A_request_never_gets_the_answer_of_a_round_that_began_before_it()
+    public async Task Request_never_gets_the_reply_of_a_round_that_started_before_it()
     {
         var server = ServerAt(1);
-        Task<string>[] answers = [.. "abcd".Select(request => _rounds.JoinAsync(server, $"{request}"))];
+        Task<string>[] replies = [.. "abcd".Select(request => _rounds.JoinAsync(server, $"{request}"))];
         _sent.ShouldBe(["a"]);
 
-        _answered.SetResult();
+        _canReply.SetResult();
 
-        (await Task.WhenAll(answers).WithPatience()).ShouldBe(["A", "B", "C", "D"]);
+        (await Task.WhenAll(replies).WithPatience()).ShouldBe(["A", "B", "C", "D"]);
         _sent.ShouldBe(["a", "bc", "d"]);
     }
 
     [Fact]
-    public void A_server_that_does_not_answer_holds_up_no_other()
+    public void Unresponsive_server_does_not_delay_rounds_on_other_servers()
     {
         _ = _rounds.JoinAsync(ServerAt(1), "a");
         _ = _rounds.JoinAsync(ServerAt(2), "b");
@@ -46,16 +46,16 @@ public sealed class RoundsTests
     public async Task A_round_that_cannot_be_sent_fails_only_its_requests()
     {
         var server = ServerAt(1);
-        _answered.SetResult();
+        _canReply.SetResult();
 
         await Should.ThrowAsync<ObjectDisposedException>(() => _rounds.JoinAsync(server, "!"));
 
         (await _rounds.JoinAsync(server, "a").WithPatience()).ShouldBe("A");
     }
 
-    private async Task<string> AnswerAsync(string request)
+    private async Task<string> ReplyAsync(string request)
     {
-        await _answered.Task;
+        await _canReply.Task;
         return request.ToUpperInvariant();
     }
 

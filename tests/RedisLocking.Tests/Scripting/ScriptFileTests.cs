@@ -25,14 +25,14 @@ public sealed class ScriptFileTests
     [InlineData("step main", "step base left right main")]
     [InlineData("variant main", "base variant left right main")]
     [InlineData("left main", "base left right main")]
-    public void Each_file_comes_once_after_the_files_that_it_needs(string names, string joined) =>
+    public void Each_script_file_is_included_once_after_its_dependencies(string names, string joined) =>
         Resolve(names).ShouldBe(joined);
 
     [Theory]
     [InlineData("broken", "The Lua file lost is not embedded (broken -> lost).")]
     [InlineData("hen", "The Lua file hen needs itself (hen -> egg -> hen).")]
     [InlineData("left variant main", "The Lua file variant comes after left, which would not see its override (variant).")]
-    public void Files_that_cannot_be_joined_are_named(string names, string message) =>
+    public void Unresolvable_script_files_are_identified_in_the_error(string names, string message) =>
         Should.Throw<InvalidOperationException>(() => Resolve(names)).Message.ShouldBe(message);
 
     private static string Resolve(string names) => string.Join(' ', ScriptFile.Resolve(names.Split(' '), Files.GetValueOrDefault).Select(file => file.Name));

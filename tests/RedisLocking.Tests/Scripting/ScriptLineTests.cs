@@ -21,38 +21,38 @@ public sealed class ScriptLineTests
     // 7 and later, and Valkey
     [InlineData("ERR user_script:#: attempt to index script: db8d, on @user_script:#.", "ERR #: attempt to index script: db8d, on #.")]
     [InlineData("user_script:#: attempt to index", "#: attempt to index")] // returned by a script that has caught it
-    public void The_format_of_each_server_is_translated(string answer, string translated)
+    public void Script_error_format_of_each_server_version_is_translated(string reply, string translated)
     {
         const string Code = "local head = redis.pcall('ZPOPMIN', queue)";
 
-        var failure = ServerErrors.OfLayout(answer.Replace("#", $"{LineOf(Code, Force.Text)}", StringComparison.Ordinal), Force);
+        var failure = ServerErrors.OfLayout(reply.Replace("#", $"{GetLineNumber(Code, Force.Text)}", StringComparison.Ordinal), Force);
 
-        failure.Message.ShouldBe($"Redis answered '{translated.Replace("#", PlaceOf(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
+        failure.Message.ShouldBe($"Redis answered '{translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
     }
 
     [Theory]
     [InlineData("user_script:0: boom")]
     [InlineData("user_script:99999: boom")]
     [InlineData("user_script:99999999999: boom")]
-    public void A_line_that_the_script_lacks_stays_as_it_is(string answer) =>
-        ServerErrors.OfLayout(answer, Force).Message.ShouldBe($"Redis answered '{answer}'");
+    public void Line_number_outside_the_script_is_left_unchanged(string reply) =>
+        ServerErrors.OfLayout(reply, Force).Message.ShouldBe($"Redis answered '{reply}'");
 
     [Fact]
-    public void Each_line_is_found_in_its_file()
+    public void Each_script_line_maps_to_its_source_file()
     {
         var lines = Force.Text.Split('\n');
 
         // The first two lines, the flag for undeclared keys and HOLD_OFF, have no source file.
         for (var line = 3; line <= lines.Length; line++)
         {
-            var place = Force.SourceOf(line)!.Split(':');
-            Read(place[0]).Split('\n')[int.Parse(place[1], provider: null) - 1].ShouldBe(lines[line - 1]);
+            var location = Force.GetSourceLocation(line)!.Split(':');
+            Read(location[0]).Split('\n')[int.Parse(location[1], provider: null) - 1].ShouldBe(lines[line - 1]);
         }
     }
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_Lua_error_of_a_server_names_the_file_and_line()
+    public async Task Lua_error_from_a_server_includes_the_file_and_line()
     {
         await using var server = await RedisServer.StartAsync();
         var clock = new MonotonicClock(TimeProvider.System);
@@ -62,12 +62,12 @@ public sealed class ScriptLineTests
         var failure = await Should.ThrowAsync<StoreFailure>(
             () => runner.RunAsync(Force, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
 
-        failure.Message.ShouldContain($"{PlaceOf("tonumber(ARGV[7])", "Mutexes/force.lua")}: attempt to compare");
+        failure.Message.ShouldContain($"{GetLocation("tonumber(ARGV[7])", "Mutexes/force.lua")}: attempt to compare");
         failure.Message.ShouldNotContain("user_script");
     }
 
     [Fact]
-    public async Task An_error_of_a_batch_names_the_file_and_line()
+    public async Task Error_in_a_batch_includes_the_file_and_line()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--rename-command", "PTTL", "RENAMED"] });
         await using var locks = new RedisLockProvider(
@@ -77,12 +77,12 @@ public sealed class ScriptLineTests
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(TimeSpan.Zero).WithPatience());
 
-        failure.Message.ShouldContain(PlaceOf("redis.call('PTTL'", "Mutexes/acquire-single.lua"));
+        failure.Message.ShouldContain(GetLocation("redis.call('PTTL'", "Mutexes/acquire-single.lua"));
     }
 
-    private static string PlaceOf(string code, string file) => $"{file}:{LineOf(code, Read(file))}";
+    private static string GetLocation(string code, string file) => $"{file}:{GetLineNumber(code, Read(file))}";
 
-    private static int LineOf(string code, string text) => text.AsSpan(0, text.IndexOf(code, StringComparison.Ordinal)).Count('\n') + 1;
+    private static int GetLineNumber(string code, string text) => text.AsSpan(0, text.IndexOf(code, StringComparison.Ordinal)).Count('\n') + 1;
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, "src/RedisLocking", file));
 }

@@ -19,19 +19,19 @@ public sealed class ServerErrorsTests
     [InlineData("@user_script: 32: -NOREPLICAS Not enough good replicas to write.")]
     [InlineData("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")]
     [InlineData("CLUSTERDOWN The cluster is down")]
-    public void Another_server_is_asked(string answer)
+    public void Failover_error_is_transient_and_redirects_to_another_server(string reply)
     {
-        ServerErrors.IsElsewhere(Answered(answer)).ShouldBeTrue();
-        ServerErrors.IsPassing(Answered(answer)).ShouldBeTrue();
+        ServerErrors.IsElsewhere(ServerError(reply)).ShouldBeTrue();
+        ServerErrors.IsPassing(ServerError(reply)).ShouldBeTrue();
     }
 
     [Theory]
     [InlineData("Endpoint 127.0.0.1:7001 serving hashslot 5 is not reachable at this point of time.")]
     [InlineData("The server redirected to an endpoint without an address")]
-    public void A_redirect_that_the_client_could_not_follow_is_passing(string words)
+    public void Redirect_that_the_client_could_not_follow_is_transient(string message)
     {
-        ServerErrors.IsElsewhere(Answered(words)).ShouldBeTrue();
-        ServerErrors.IsElsewhere(Failed(ConnectionFailureType.UnableToConnect, words)).ShouldBeTrue();
+        ServerErrors.IsElsewhere(ServerError(message)).ShouldBeTrue();
+        ServerErrors.IsElsewhere(ConnectionError(ConnectionFailureType.UnableToConnect, message)).ShouldBeTrue();
     }
 
     // Client 2.x fails in-flight calls with these exceptions when it's closed.
@@ -40,7 +40,7 @@ public sealed class ServerErrorsTests
     [InlineData(typeof(InvalidOperationException))]
     [InlineData(typeof(ObjectDisposedException))]
     [InlineData(typeof(IOException))]
-    public void A_call_that_ends_with_an_unexpected_exception_may_have_run(Type type)
+    public void Call_that_fails_with_an_unexpected_exception_might_have_run(Type type)
     {
         var error = (Exception)Activator.CreateInstance(type, "closed")!;
 
@@ -49,17 +49,17 @@ public sealed class ServerErrorsTests
     }
 
     [Fact]
-    public void A_connection_that_broke_may_have_run_the_call()
+    public void Call_on_a_broken_connection_might_have_run()
     {
-        var broken = Failed(ConnectionFailureType.SocketClosed, "SocketClosed on 127.0.0.1:6379");
+        var broken = ConnectionError(ConnectionFailureType.SocketClosed, "SocketClosed on 127.0.0.1:6379");
 
         ServerErrors.IsPassing(broken).ShouldBeFalse();
         ServerErrors.ToFailure(broken).MayHaveRun.ShouldBeTrue();
     }
 
     [Fact]
-    public void The_lock_of_another_kind_is_neither() =>
-        ServerErrors.IsPassing(Answered("LOCK is of another kind")).ShouldBeFalse();
+    public void Lock_kind_mismatch_is_not_transient() =>
+        ServerErrors.IsPassing(ServerError("LOCK is of another kind")).ShouldBeFalse();
 
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'zpopmin' command or its subcommand")] // 6.0 to 7.0
@@ -70,28 +70,28 @@ public sealed class ServerErrorsTests
     // 6.0 and 6.2
     [InlineData(
         "ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")]
-    public void A_missing_permission_is_named(string answer) =>
-        ServerErrors.ToFailure(Answered(Located(answer, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))
+    public void Permission_error_identifies_the_missing_permission(string reply) =>
+        ServerErrors.ToFailure(ServerError(WithScriptLocation(reply, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))
             .Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
 
     [Fact]
-    public void A_missing_permission_of_another_script_is_told_without_a_name() =>
-        ServerErrors.ToFailure(Answered(
+    public void Permission_error_in_an_unknown_script_is_reported_without_a_command_name() =>
+        ServerErrors.ToFailure(ServerError(
             "ERR The user executing the script can't run this command or subcommand script: 0123456789012345678901234567890123456789, on @user_script:1."))!
             .Message.ShouldStartWith("the Redis user lacks a permission (docs/redis.md");
 
     [Theory]
     [InlineData("ERR This Redis command is not allowed from script script: HASH, on @user_script:LINE.")] // 7.0 and later
     [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")] // below 7
-    public void A_command_that_the_server_refuses_in_scripts_is_named(string answer) =>
-        ServerErrors.ToFailure(Answered(Located(answer, QuorumScripts.Admit, "redis.call('TIME'")))
+    public void Command_that_the_server_rejects_in_scripts_is_identified(string reply) =>
+        ServerErrors.ToFailure(ServerError(WithScriptLocation(reply, QuorumScripts.Admit, "redis.call('TIME'")))
             .Message.ShouldStartWith("this server allows no TIME in scripts; Redis answered");
 
     [Theory]
     [InlineData("OOM command not allowed when used memory > 'maxmemory'.", "Redis has reached its maxmemory: raise it")]
     [InlineData("ERR Error running script (call to f_db8d): @user_script: 3: -OOM command not allowed", "Redis has reached its maxmemory: raise it")]
     [InlineData("ERR no such key 'ROOM:1'", "Redis answered")]
-    public void A_full_server_is_told_as_that(string answer, string told) => ServerErrors.ToFailure(Answered(answer)).Message.ShouldStartWith(told);
+    public void Out_of_memory_error_is_reported_as_a_maxmemory_problem(string reply, string expected) => ServerErrors.ToFailure(ServerError(reply)).Message.ShouldStartWith(expected);
 
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'echo' command", RefusedLogin.RefusedHandshake)]
@@ -99,29 +99,29 @@ public sealed class ServerErrorsTests
     [InlineData("SocketClosed (ReadEndOfStream)", "SocketClosed (ReadEndOfStream); check that Redis is running and hasn't reached its maxclients limit")]
     [InlineData(
         "UnableToConnect", "UnableToConnect; check that Redis is running, and that the host, port, and ssl option in the connection string are correct")]
-    public void A_refused_connection_is_told_without_the_counters_of_the_client(string answer, string told) =>
-        ServerErrors.Explain(Failed(ConnectionFailureType.UnableToConnect, $"No connection is active; {answer}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
-            .ShouldBe($"there is no connection to Redis ({told})");
+    public void Connection_failure_is_reported_without_the_diagnostic_counters_of_the_client(string reply, string expected) =>
+        ServerErrors.Explain(ConnectionError(ConnectionFailureType.UnableToConnect, $"No connection is active; {reply}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
+            .ShouldBe($"there is no connection to Redis ({expected})");
 
     // Applies to Redis 5 through 6.2.
     [Fact]
-    public void A_server_that_replicates_scripts_as_a_whole_is_told_as_that() =>
-        ServerErrors.ToFailure(Answered(
+    public void Whole_script_replication_error_identifies_the_server_setting() =>
+        ServerErrors.ToFailure(ServerError(
             "ERR Error running script (call to f_db8d): @user_script:38: @user_script: 38: Write commands not allowed after non deterministic commands."))!
             .Message.ShouldStartWith("Redis has the setting 'lua-replicate-commands no'");
 
-    private static string Located(string answer, RedisScript script, string call)
+    private static string WithScriptLocation(string reply, RedisScript script, string call)
     {
-        var line = Array.FindIndex(script.Text.Split('\n'), one => one.Contains(call, StringComparison.Ordinal)) + 1;
+        var line = Array.FindIndex(script.Text.Split('\n'), text => text.Contains(call, StringComparison.Ordinal)) + 1;
         line.ShouldBePositive();
-        return answer.Replace("HASH", Convert.ToHexStringLower(script.Hash), StringComparison.Ordinal)
+        return reply.Replace("HASH", Convert.ToHexStringLower(script.Hash), StringComparison.Ordinal)
             .Replace("LINE", line.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
     }
 
     // Client 2.7 has only these constructors, which 3.x marks as obsolete.
 #pragma warning disable CS0618
-    private static RedisServerException Answered(string words) => new(words);
+    private static RedisServerException ServerError(string message) => new(message);
 
-    private static RedisConnectionException Failed(ConnectionFailureType type, string words) => new(type, words);
+    private static RedisConnectionException ConnectionError(ConnectionFailureType type, string message) => new(type, message);
 #pragma warning restore CS0618
 }

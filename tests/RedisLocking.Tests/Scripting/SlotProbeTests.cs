@@ -13,53 +13,53 @@ public sealed class SlotProbeTests
     private const string Counter = "locks:token";
 
     // A call that uses this lock and the single-server counter succeeds even on a sharded server.
-    private static readonly string NameInSlotOfCounter = HashSlot.TagOf(HashSlot.OfKey(Counter));
+    private static readonly string NameInSlotOfCounter = HashSlot.GetTag(HashSlot.FromKey(Counter));
     private static readonly string CounterOfSlot = $"{Counter}:{{{NameInSlotOfCounter}}}";
 
     [Fact]
-    public async Task The_layout_does_not_depend_on_the_first_lock_that_a_process_takes()
+    public async Task Key_layout_does_not_depend_on_the_first_lock_that_a_process_acquires()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
-        await using var own = Open(redis.ConnectionString);
-        await using var applications = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = Patience.ForCall });
+        await using var libraryManaged = Open(redis.ConnectionString);
+        await using var applicationManaged = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = Patience.ForCall });
 
-        await TakeAsync(own, NameInSlotOfCounter);
-        await TakeAsync(applications, NameInSlotOfCounter);
+        await AcquireAndReleaseAsync(libraryManaged, NameInSlotOfCounter);
+        await AcquireAndReleaseAsync(applicationManaged, NameInSlotOfCounter);
 
         (await redis.Primaries[0].KeysAsync()).ShouldBe([CounterOfSlot]);
     }
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_user_who_may_not_name_the_keys_of_the_question_still_gets_locks()
+    public async Task User_without_access_to_the_probe_keys_can_still_acquire_locks()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["+@all", "allchannels", $"~{Counter}", "~locks:{*"]);
         await using var locks = Providers.Open(redis.Server);
 
-        await TakeAsync(locks, "order:42");
+        await AcquireAndReleaseAsync(locks, "order:42");
 
         (await redis.Server.KeysAsync()).ShouldBe([Counter]);
     }
 
     [Fact]
     [Tier.System]
-    public async Task A_lost_answer_to_the_question_fails_no_caller()
+    public async Task Lost_reply_to_the_slot_probe_fails_no_caller()
     {
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
         var cut = network.CutAfterNextRequestContaining("locks:token:{0}");
         await using var locks = Open(network.Endpoint);
 
-        await TakeAsync(locks, "order:42");
+        await AcquireAndReleaseAsync(locks, "order:42");
 
         cut.IsCompletedSuccessfully.ShouldBeTrue();
     }
 
     [Fact]
     [Tier.System]
-    public async Task A_running_process_follows_a_server_that_gains_and_loses_its_slots()
+    public async Task Running_process_adapts_when_its_server_gains_and_loses_hash_slots()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         var server = redis.Primaries[0];
@@ -69,8 +69,8 @@ public sealed class SlotProbeTests
 
         network.ServerPort = redis.Port;
         network.DropConnections();
-        (await TakeAsync(locks, "order:42")).ShouldBeGreaterThan(held.FencingToken);
-        await TakeAsync(locks, NameInSlotOfCounter);
+        (await AcquireAndReleaseAsync(locks, "order:42")).ShouldBeGreaterThan(held.FencingToken);
+        await AcquireAndReleaseAsync(locks, NameInSlotOfCounter);
         (await server.KeysAsync()).ShouldContain(CounterOfSlot);
 
         await server.CliAsync("DEL", Counter);
@@ -79,7 +79,7 @@ public sealed class SlotProbeTests
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                await TakeAsync(locks, "order:42");
+                await AcquireAndReleaseAsync(locks, "order:42");
                 return (await server.KeysAsync()).Contains(Counter);
             },
             "the counter of a single server is used again");
@@ -87,7 +87,7 @@ public sealed class SlotProbeTests
     }
 
     [Fact]
-    public async Task The_late_answer_of_an_earlier_server_does_not_stay()
+    public async Task Late_probe_reply_from_a_previous_server_is_discarded()
     {
         var cluster = new ClusterDetection();
         var client = Substitute.For<IConnectionMultiplexer>();
@@ -114,12 +114,12 @@ public sealed class SlotProbeTests
     }
 
     [Fact]
-    public async Task A_proxy_with_a_hash_of_its_own_gets_no_layout_of_a_Cluster()
+    public async Task Proxy_with_its_own_hash_function_does_not_get_the_Cluster_layout()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open($"{server.Endpoint},proxy=Twemproxy");
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => TakeAsync(locks, "order:42"))).Message.ShouldSatisfyAllConditions(
+        (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(locks, "order:42"))).Message.ShouldSatisfyAllConditions(
             message => message.ShouldContain("single slot"), message => message.ShouldContain("twemproxy is not supported"));
 
         (await server.KeysAsync()).ShouldBeEmpty();
@@ -127,7 +127,7 @@ public sealed class SlotProbeTests
 
     [Fact]
     [Tier.System]
-    public async Task A_quorum_says_that_it_needs_servers_without_slots()
+    public async Task Quorum_provider_reports_that_it_needs_servers_without_hash_slots()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         await using var second = await RedisServer.StartAsync();
@@ -142,7 +142,7 @@ public sealed class SlotProbeTests
             .Message.ShouldContain("a quorum needs servers without hash slots");
     }
 
-    private static async Task<FencingToken> TakeAsync(RedisLockProvider locks, string name)
+    private static async Task<FencingToken> AcquireAndReleaseAsync(RedisLockProvider locks, string name)
     {
         await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(20)).WithPatience();
         return lease.FencingToken;

@@ -15,9 +15,9 @@ public sealed class UndeclaredKeyTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public void The_flag_comes_first_and_frequent_calls_go_without_it()
+    public void Undeclared_keys_flag_is_the_first_line_and_frequent_scripts_omit_it()
     {
-        MutexScripts.All.Ask.Text.ShouldStartWith(Flag);
+        MutexScripts.All.Poll.Text.ShouldStartWith(Flag);
         MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Acquire.Text.ShouldStartWith(Flag);
         foreach (var scripts in new[] { MutexScripts.All, PermitScripts.All })
         {
@@ -29,7 +29,7 @@ public sealed class UndeclaredKeyTests
     }
 
     [Fact]
-    public async Task The_locks_of_a_session_are_held_while_it_lasts_and_free_after_its_end()
+    public async Task Session_locks_are_held_until_the_session_expires_when_undeclared_keys_are_rejected()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         using var crashed = Open(redis.ConnectionString);
@@ -53,7 +53,7 @@ public sealed class UndeclaredKeyTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Releases_that_share_a_call_all_count_if_one_lock_has_a_waiter(bool isMutex)
+    public async Task Batched_releases_all_succeed_when_one_lock_has_a_waiter(bool isMutex)
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         using var locks = Open(redis.ConnectionString);
@@ -70,7 +70,7 @@ public sealed class UndeclaredKeyTests
     }
 
     [Fact]
-    public async Task A_refused_key_of_a_session_is_an_error_and_not_a_conflict()
+    public async Task Denied_session_key_is_an_error_rather_than_a_conflict()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.Administrator.SendAsync("SET", "locks:{order}", "v1/web/1/aaaaaaaaaaaa/1@0123456789abcdef01234567");
@@ -90,7 +90,7 @@ public sealed class UndeclaredKeyTests
     }
 
     [Fact]
-    public async Task A_refused_queue_is_an_error_and_not_an_empty_one()
+    public async Task Denied_queue_access_is_an_error_rather_than_an_empty_queue()
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["+@all", "&*", "~*", "-zcard"]);

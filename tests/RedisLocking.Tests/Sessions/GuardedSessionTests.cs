@@ -35,7 +35,7 @@ public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifeti
     }
 
     [Fact]
-    public async Task While_the_session_lasts_the_transaction_is_executed()
+    public async Task Guarded_transaction_executes_while_the_session_is_open()
     {
         await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var transaction = _connection.GetDatabase().CreateTransaction();
@@ -46,7 +46,7 @@ public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifeti
     }
 
     [Fact]
-    public async Task A_transaction_is_not_executed_for_who_lost_the_lock_with_its_session_after_it_was_guarded()
+    public async Task Guarded_transaction_is_aborted_when_the_session_is_lost_and_another_caller_acquires_the_lock()
     {
         await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var transaction = _connection.GetDatabase().CreateTransaction();
@@ -61,7 +61,7 @@ public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifeti
     }
 
     [Fact]
-    public async Task Nothing_is_guarded_by_a_lease_whose_session_is_over_though_nobody_took_the_lock()
+    public async Task GuardAsync_throws_for_an_expired_session_even_if_the_lock_is_still_free()
     {
         await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         await Server.DeleteSessionAsync(_prefix);

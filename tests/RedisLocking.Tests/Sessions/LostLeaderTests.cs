@@ -20,7 +20,7 @@ public sealed class LostLeaderTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task A_leader_learns_of_the_loss_and_the_next_one_leads_when_the_session_is_closed()
+    public async Task Leader_detects_its_lost_session_and_the_next_candidate_leads_after_the_session_is_closed()
     {
         var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();
         var leadership = await session.Election("billing").CampaignAsync("first").WithPatience();
@@ -41,7 +41,7 @@ public sealed class LostLeaderTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task The_next_one_leads_when_a_session_is_closed_while_its_provider_closes()
+    public async Task Next_candidate_leads_when_a_session_is_closed_while_its_provider_closes()
     {
         var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();
         var leadership = await session.Election("billing").CampaignAsync("first").WithPatience();
@@ -57,7 +57,7 @@ public sealed class LostLeaderTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Several_locks_of_a_lost_session_are_refused_and_free()
+    public async Task AllOf_in_a_lost_session_throws_and_leaves_the_locks_free()
     {
         await using var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();
         var both = session.AllOf(session.Mutex("a"), session.Mutex("b"));

@@ -20,7 +20,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Lost_fires_before_the_key_expires_when_the_server_is_stopped()
+    public async Task Session_Lost_fires_before_the_key_expires_when_the_server_is_paused()
     {
         var time = new ManualTime();
         await using var peer = await Peer.OpenAsync(Server, time: time);
@@ -45,7 +45,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_deleted_session_is_found_lost_at_its_next_renewal_with_all_of_its_leases()
+    public async Task Deleted_session_and_all_its_leases_are_lost_at_the_next_renewal()
     {
         var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 300);
@@ -64,7 +64,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_flush_ends_it_and_its_successors_tokens_are_greater()
+    public async Task Flush_loses_the_session_and_the_next_holder_gets_a_greater_token()
     {
         var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 3);
@@ -78,7 +78,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_renewal_that_arrives_when_the_session_has_expired_does_not_bring_it_back()
+    public async Task Delayed_renewal_does_not_recreate_an_expired_session()
     {
         var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -98,16 +98,16 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_grant_that_its_session_did_not_live_to_hear_goes_to_the_next_in_the_queue()
+    public async Task Handoff_to_a_session_that_expires_before_receiving_it_goes_to_the_next_waiter()
     {
         await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var deaf = session.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var unreachableWaiter = session.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
         var key = await Server.SessionKeyAsync();
         await using var third = await Peer.OpenAsync(Server);
         var next = third.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await Server.UntilQueuedAsync("locks:{order:42}", places: 2);
+        await Server.UntilQueuedAsync("locks:{order:42}", entries: 2);
 
         // From here on, the session's process sends and receives nothing. The lock is handed off to it, and then the session is deleted.
         _here.Network.HoldRequests();
@@ -124,13 +124,13 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         await Task.Delay(TimeSpan.FromSeconds(1.1));
         _here.Network.PassRequests();
         _here.Network.PassReplies();
-        await Should.ThrowAsync<LockException>(() => deaf.WithPatience());
+        await Should.ThrowAsync<LockException>(() => unreachableWaiter.WithPatience());
         (await Server.CliAsync("GET", "locks:{order:42}")).Text!.TrimEnd('+').ShouldBe(lease.LeaseId);
         lease.ThrowIfLost();
     }
 
     [Fact]
-    public async Task One_lock_that_the_server_forgot_is_found_when_the_connection_is_back()
+    public async Task Single_session_lock_that_the_server_lost_is_detected_after_a_reconnect()
     {
         await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 3);
@@ -145,7 +145,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_hold_passes_to_no_waiter_outside_of_its_session()
+    public async Task Session_lock_is_not_passed_to_a_waiter_outside_the_session()
     {
         await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -165,10 +165,10 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Theory]
     [InlineData("opened")]
     [InlineData("granted")]
-    public async Task A_connection_cut_between_the_script_and_its_answer_ends_owned(string what)
+    public async Task Session_open_and_acquire_are_recovered_when_the_connection_drops_before_the_reply(string step)
     {
         ILockSession session;
-        if (what == "opened")
+        if (step == "opened")
         {
             var cut = _elsewhere.Network.CutAfterNextRequestContaining(":session:");
             session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
@@ -179,9 +179,9 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
             session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         }
 
-        var cutToo = what == "granted" ? _elsewhere.Network.CutAfterNextRequestContaining("locks:{order:42}") : Task.CompletedTask;
+        var acquireCut = step == "granted" ? _elsewhere.Network.CutAfterNextRequestContaining("locks:{order:42}") : Task.CompletedTask;
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await cutToo.WithPatience();
+        await acquireCut.WithPatience();
 
         (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
         lease.ThrowIfLost();
@@ -190,7 +190,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_close_that_is_not_answered_says_so_and_frees_the_locks_when_it_can()
+    public async Task Session_close_that_gets_no_reply_throws_and_frees_the_locks_after_a_reconnect()
     {
         var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 300);

@@ -40,33 +40,33 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Who_asks_once_or_waits_takes_it_with_a_greater_token(bool waits)
+    public async Task Orphaned_lock_is_acquired_with_a_greater_token_with_or_without_a_wait(bool waits)
     {
         await Server.DeleteSessionAsync(_prefix);
 
         await using var next = await _others.Mutex("order:42").AcquireAsync(waits ? Long : TimeSpan.Zero).WithPatience();
 
-        await IsTakenByAsync(next);
+        await ShouldBeHeldByAsync(next);
     }
 
     [Fact]
-    public async Task Another_session_takes_it()
+    public async Task Another_session_can_acquire_an_orphaned_lock()
     {
         await Server.DeleteSessionAsync(_prefix);
         await using var session = await _others.OpenSessionAsync(Long).AsTask().WithPatience();
 
         await using var next = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
 
-        await IsTakenByAsync(next);
+        await ShouldBeHeldByAsync(next);
     }
 
     [Fact]
-    public async Task Who_has_waited_for_it_is_served_in_order()
+    public async Task Waiters_for_an_orphaned_lock_are_served_in_order()
     {
         var first = _others.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(Key);
         var second = _locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
 
         await Server.DeleteSessionAsync(_prefix);
 
@@ -79,14 +79,14 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Several_locks_at_once_take_it_and_are_refused_while_its_session_lives()
+    public async Task AllOf_acquires_a_session_lock_only_after_it_is_orphaned()
     {
         (await _others.AllOf("order:42", "order:43").TryAcquireAsync().WithPatience()).ShouldBeNull();
         await Server.DeleteSessionAsync(_prefix);
 
         await using var next = await _others.AllOf("order:42", "order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
 
-        await IsTakenByAsync(next.Parts[0]);
+        await ShouldBeHeldByAsync(next.Parts[0]);
     }
 
     [Theory]
@@ -94,7 +94,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     [InlineData("write")]
     [InlineData("semaphore")]
     [InlineData("all of them")]
-    public async Task The_name_may_stand_for_another_kind_of_lock(string kind)
+    public async Task Name_of_an_orphaned_lock_can_be_used_for_another_lock_kind(string kind)
     {
         await Server.DeleteSessionAsync(_prefix);
 
@@ -113,7 +113,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_administrator_finds_it_free_and_has_nothing_to_take_away()
+    public async Task Administration_treats_an_orphaned_lock_as_free()
     {
         (await _others.Administration.FindAsync("order:42").WithPatience()).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull()
             .ShouldBeLessThanOrEqualTo(Long);
@@ -126,7 +126,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
 
     [Fact]
     [Tier.System]
-    public async Task Its_holder_asks_for_another_lock_and_is_told_that_the_session_is_lost()
+    public async Task Acquiring_another_lock_in_a_deleted_session_reports_the_session_as_lost()
     {
         var lost = _session.Lost;
         await Server.DeleteSessionAsync(_prefix);
@@ -144,7 +144,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_waiter_of_the_session_is_told_and_leaves_the_queue()
+    public async Task Waiter_of_a_deleted_session_fails_and_leaves_the_queue()
     {
         await using var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = _session.Mutex("order:43").AcquireAsync(Long).AsTask();
@@ -153,12 +153,12 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         await Server.DeleteSessionAsync(_prefix);
 
         await Should.ThrowAsync<LockLostException>(() => waiting.WithPatience());
-        await Server.UntilQueuedAsync($"{_prefix}:{{order:43}}", places: 0);
+        await Server.UntilQueuedAsync($"{_prefix}:{{order:43}}", entries: 0);
         holder.ThrowIfLost();
     }
 
     [Fact]
-    public async Task A_place_of_the_session_is_passed_over_when_the_lock_is_given_back()
+    public async Task Release_skips_the_queue_entry_of_a_deleted_session()
     {
         var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
         var key = $"{_prefix}:{{order:43}}";
@@ -166,7 +166,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         // Simulate an abandoned queue entry whose process is gone and never subscribed.
         await Server.CliAsync("ZADD", $"{key}:queue", "1", $"v1/other/1/zzz/7@{(await Server.SessionKeyAsync(_prefix)).Split(':')[^1]}");
         var next = _locks.Mutex("order:43").AcquireAsync(Long).AsTask();
-        await Server.UntilQueuedAsync(key, places: 2);
+        await Server.UntilQueuedAsync(key, entries: 2);
         await Server.DeleteSessionAsync(_prefix);
         await holder.DisposeAsync();
 
@@ -175,7 +175,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         handedOver.Text.ShouldBe(lease.LeaseId);
     }
 
-    private async Task IsTakenByAsync(ILockLease next)
+    private async Task ShouldBeHeldByAsync(ILockLease next)
     {
         next.FencingToken.ShouldBeGreaterThan(_orphan.FencingToken);
         (await _orphan.ReleaseAsync().WithPatience()).ShouldBeFalse();

@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Sessions;
 public sealed class SessionRenewalTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Thousands_of_leases_are_kept_by_one_renewal_in_each_third_of_the_TTL()
+    public async Task One_renewal_per_third_of_the_TTL_keeps_thousands_of_session_leases_alive()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
@@ -20,12 +20,12 @@ public sealed class SessionRenewalTests(ITestOutputHelper output)
         // Each lease is confirmed until the first renewal that occurs a TTL after its acquisition, which is the fourth renewal.
         await Task.Delay(TimeSpan.FromSeconds(11));
         var before = await server.ScriptsRunAsync();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
 
         // Wait longer than the TTL, so that only renewals keep the session alive.
         await Task.Delay(TimeSpan.FromSeconds(8));
 
-        var passed = TimeProvider.System.GetElapsedTime(began);
+        var passed = TimeProvider.System.GetElapsedTime(startedAt);
         var scripts = await server.ScriptsRunAsync() - before;
         output.WriteLine($"{scripts} scripts in {passed.TotalSeconds:0.0} s for {leases.Length} leases");
         scripts.ShouldBeInRange(1, (long)passed.TotalSeconds);

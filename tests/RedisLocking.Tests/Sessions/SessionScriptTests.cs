@@ -26,7 +26,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
     private readonly LockMetrics _metrics = new(null);
     private readonly LeaseHost _host;
     private readonly LockStore _ordinary;
-    private readonly LockStore _ofMine;
+    private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
     private readonly LockKeys _keys;
     private readonly MonotonicClock _clock = new(TimeProvider.System);
@@ -39,8 +39,8 @@ public sealed class SessionScriptTests : IAsyncLifetime
         var keySpace = new KeySpace(_prefix);
         _runner = new ScriptRunner(_connection, keySpace, _clock);
         _ordinary = new LockStore(MutexScripts.All, _runner, _host, Patience.ForCall);
-        _ofMine = new LockStore(SessionScripts.All, _runner, _host, Patience.ForCall, session: KeyOf(Mine));
-        _keys = keySpace.Of("order:42");
+        _sessionStore = new LockStore(SessionScripts.All, _runner, _host, Patience.ForCall, session: GetSessionKey(Mine));
+        _keys = keySpace.ForLock("order:42");
     }
 
     private RedisServer Server => _redis.Server;
@@ -57,92 +57,92 @@ public sealed class SessionScriptTests : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("+")]
-    public async Task Ask_LockOfALiveSession_QueuesWithWhatIsLeftOfTheSession(string mark)
+    public async Task Poll_for_the_lock_of_a_live_session_queues_with_the_remaining_session_TTL(string mark)
     {
         await HoldAsync(Theirs + mark);
         await OpenAsync(Theirs, TimeSpan.FromSeconds(50));
 
-        var reply = await AskAsync(_ordinary, "v1/here/1/ccc/1");
+        var reply = await PollAsync(_ordinary, "v1/here/1/ccc/1");
 
-        reply.Result.ShouldBe(AskResult.QueuedNotSubscribed);
+        reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
         reply.Number.ShouldBeInRange(1, 50_000);
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Theirs + "+");
     }
 
     // In a lease ID without a session, a digit followed by "e" identifies an election.
     [Fact]
-    public async Task Ask_LockOfASessionWhoseIdEndsInADigitAndAnE_IsAMutex()
+    public async Task Lock_of_a_session_whose_ID_ends_in_a_digit_and_e_is_a_mutex()
     {
         const string EndsInE = "v1/there/2/bbb/1@fedcba9876543210fedcba9e";
         await HoldAsync(EndsInE);
         await OpenAsync(EndsInE, Ttl);
 
-        (await AskAsync(_ordinary, "v1/here/1/ccc/1")).Result.ShouldBe(AskResult.QueuedNotSubscribed);
+        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
     }
 
     [Fact]
-    public async Task Ask_LockThatEndsBeforeItsLiveSession_QueuesWithWhatIsLeftOfTheLock()
+    public async Task Poll_for_a_lock_that_expires_before_its_session_queues_with_the_remaining_lock_TTL()
     {
         await HoldAsync(Theirs, TimeSpan.FromSeconds(50));
         await OpenAsync(Theirs, Ttl);
 
-        (await AskAsync(_ordinary, "v1/here/1/ccc/1")).Number.ShouldBeInRange(1, 50_000);
+        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Number.ShouldBeInRange(1, 50_000);
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("+")]
-    public async Task Ask_LockOfASessionThatIsOver_IsGranted(string mark)
+    public async Task Poll_acquires_the_lock_of_an_expired_session(string mark)
     {
         await HoldAsync(Theirs + mark);
 
-        (await AskAsync(_ordinary, "v1/here/1/ccc/1")).Result.ShouldBe(AskResult.Granted);
+        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.Granted);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v1/here/1/ccc/1");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeLessThanOrEqualTo(3_600_000);
     }
 
     [Fact]
-    public async Task Ask_LockOfASessionThatIsOverWithAQueue_GoesToTheHead()
+    public async Task Poll_hands_off_the_lock_of_an_expired_session_to_the_head_of_the_queue()
     {
         await HoldAsync(Theirs + "+");
         await Server.CliAsync("ZADD", _keys.Queue, "1", "v1/other/1/zzz/1");
 
-        (await AskAsync(_ordinary, "v1/here/1/ccc/1")).Result.ShouldBe(AskResult.QueuedNotSubscribed);
+        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v1/other/1/zzz/1+");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, 1_000);
     }
 
     [Fact]
-    public async Task Ask_ForASessionThatIsOver_FailsAndChangesNothing()
+    public async Task Poll_by_an_expired_session_fails_and_changes_nothing()
     {
-        (await Should.ThrowAsync<StoreFailure>(() => AskAsync(_ofMine, Mine))).IsSessionOver.ShouldBeTrue();
+        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, Mine))).IsSessionOver.ShouldBeTrue();
 
         (await Server.KeysAsync(_prefix)).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Ask_ForALiveSession_IsGranted()
+    public async Task Poll_by_a_live_session_acquires_the_lock()
     {
         await OpenAsync(Mine, Ttl);
 
-        (await AskAsync(_ofMine, Mine)).Result.ShouldBe(AskResult.Granted);
+        (await PollAsync(_sessionStore, Mine)).Status.ShouldBe(AcquireStatus.Granted);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Mine);
     }
 
     [Fact]
-    public async Task Ask_ByWhomItWasGrantedToAndWhoseSessionIsOver_FailsAndLeavesTheLockToTheNext()
+    public async Task Poll_by_a_holder_whose_session_expired_fails_and_leaves_the_lock_to_the_next_caller()
     {
         await HoldAsync(Mine);
 
-        (await Should.ThrowAsync<StoreFailure>(() => AskAsync(_ofMine, Mine, joins: false))).IsSessionOver.ShouldBeTrue();
-        (await AskAsync(_ordinary, "v1/here/1/ccc/1")).Result.ShouldBe(AskResult.Granted);
+        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, Mine, joins: false))).IsSessionOver.ShouldBeTrue();
+        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.Granted);
     }
 
     [Fact]
-    public async Task Extend_LockOfASessionThatIsOver_IsNotOurs()
+    public async Task Extend_fails_for_the_lock_of_an_expired_session()
     {
         await HoldAsync(Mine);
         (await ExtendAsync()).ShouldBe(0);
@@ -152,25 +152,25 @@ public sealed class SessionScriptTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ask_ValueThatOnlyLooksLikeASessions_IsAHeldLock()
+    public async Task Value_that_only_resembles_a_session_ID_is_treated_as_a_held_lock()
     {
         foreach (var value in new[] { "v1/a/1/r/1@", "v1/a/1/r/1@xyz", "v1/a@0123/1/r/1", "v1/a/1/r/1@0123+x" })
         {
             await HoldAsync(value);
-            (await AskAsync(_ordinary, "v1/here/1/ccc/1")).Result.ShouldBe(AskResult.QueuedNotSubscribed);
+            (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
             await Server.CliAsync("DEL", _keys.Lock, _keys.Queue);
         }
     }
 
-    private string KeyOf(string id) => $"{_prefix}:session:{id.Split('@')[1]}";
+    private string GetSessionKey(string id) => $"{_prefix}:session:{id.Split('@')[1]}";
 
-    private Task<RedisReply> OpenAsync(string id, TimeSpan ttl) => Server.CliAsync("SET", KeyOf(id), "v1/here/1/aaa/0", "PX", $"{ttl.TotalMilliseconds:0}");
+    private Task<RedisReply> OpenAsync(string id, TimeSpan ttl) => Server.CliAsync("SET", GetSessionKey(id), "v1/here/1/aaa/0", "PX", $"{ttl.TotalMilliseconds:0}");
 
     private Task<RedisReply> HoldAsync(string value, TimeSpan? ttl = null) =>
         Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
 
-    private Task<AskReply> AskAsync(LockStore store, string id, bool joins = true) =>
-        store.AskAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + Patience.ForCall);
+    private Task<AcquireReply> PollAsync(LockStore store, string id, bool joins = true) =>
+        store.PollAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + Patience.ForCall);
 
-    private async Task<long> ExtendAsync() => (await _ofMine.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + Patience.ForCall)).Token;
+    private async Task<long> ExtendAsync() => (await _sessionStore.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + Patience.ForCall)).Token;
 }

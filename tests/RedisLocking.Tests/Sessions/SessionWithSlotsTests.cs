@@ -12,7 +12,7 @@ public sealed class SessionWithSlotsTests
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task Leases_outlast_the_TTL_while_their_process_runs_and_are_free_after_its_crash()
+    public async Task Session_leases_are_renewed_while_their_process_runs_and_expire_after_it_crashes()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         using var others = Open(redis.ConnectionString);
@@ -53,7 +53,7 @@ public sealed class SessionWithSlotsTests
     }
 
     [Fact]
-    public async Task The_session_is_lost_with_a_lock_whose_node_does_not_answer()
+    public async Task Session_is_lost_when_the_node_of_one_of_its_locks_does_not_respond()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
         using var locks = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(5));
@@ -88,7 +88,7 @@ public sealed class SessionWithSlotsTests
     }
 
     [Fact]
-    public async Task A_lease_guards_a_transaction_in_its_slot()
+    public async Task Session_lease_guards_a_transaction_in_its_slot()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(
@@ -105,7 +105,7 @@ public sealed class SessionWithSlotsTests
     }
 
     [Fact]
-    public async Task A_session_is_lost_when_its_server_gets_slots_and_its_locks_go_to_no_other_holder_before_it_is_closed()
+    public async Task Session_is_lost_when_its_server_gains_slots_and_keeps_its_locks_until_it_is_closed()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         await using var address = TcpProxy.Start(redis.Primaries[0].Port);
@@ -115,8 +115,8 @@ public sealed class SessionWithSlotsTests
         ILockLease[] leases = [await session.Mutex("closed").AcquireAsync(TimeSpan.Zero), await session.Mutex("forced").AcquireAsync(TimeSpan.Zero)];
 
         // The shard that has these locks reports that the session key is missing.
-        foreach (var one in new[] { others.Mutex("closed"), others.WriteLock("closed"), others.AllOf("closed", "forced") })
-            (await Should.ThrowAsync<LockUnavailableException>(async () => await one.AcquireAsync(Long)))
+        foreach (var distributedLock in new[] { others.Mutex("closed"), others.WriteLock("closed"), others.AllOf("closed", "forced") })
+            (await Should.ThrowAsync<LockUnavailableException>(async () => await distributedLock.AcquireAsync(Long)))
                 .Message.ShouldContain("before the server had hash slots");
         (await others.Administration.ListAllAsync().CountAsync()).ShouldBe(2);
         (await others.Administration.ForceReleaseAsync("forced")).ShouldNotBeNull();

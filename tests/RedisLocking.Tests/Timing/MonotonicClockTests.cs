@@ -11,7 +11,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     private readonly ManualTime _machine = new();
 
     [Fact]
-    public void A_clock_that_moves_only_its_date_lets_no_time_pass()
+    public void Changing_only_the_date_of_a_custom_clock_does_not_advance_monotonic_time()
     {
         var time = new Calendar(_machine);
         var clock = new MonotonicClock(time, _machine);
@@ -23,7 +23,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public void A_suspended_machine_is_noticed_under_such_a_clock()
+    public void Machine_suspension_is_detected_with_a_custom_clock()
     {
         var clock = new MonotonicClock(new Calendar(_machine), _machine);
 
@@ -35,7 +35,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_test_that_moves_only_its_date_loses_no_lease()
+    public async Task Changing_only_the_date_of_a_custom_clock_loses_no_lease()
     {
         var time = new Calendar(TimeProvider.System);
         var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = Providers.NewPrefix() };

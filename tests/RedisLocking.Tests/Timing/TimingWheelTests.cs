@@ -29,7 +29,7 @@ public sealed class TimingWheelTests : IDisposable
     [InlineData(2_561)]
     [InlineData(10_000)]
     [InlineData(86_400_000)]
-    public void Schedule_AnyDistance_CallsAtMostASlotLateAndNeverEarly(double milliseconds)
+    public void Scheduled_entry_fires_never_early_and_at_most_one_slot_late(double milliseconds)
     {
         var due = TimeSpan.FromMilliseconds(milliseconds);
         var entry = new Entry(_clock);
@@ -43,7 +43,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void Schedule_AgainWhileOnTheWheel_Moves()
+    public void Rescheduling_an_entry_moves_it()
     {
         var entry = new Entry(_clock);
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
@@ -56,7 +56,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void Schedule_FromOnDue_IsCalledAgain()
+    public void Entry_that_reschedules_itself_in_OnDue_fires_again()
     {
         var entry = new Entry(_clock);
         entry.Then = () => _wheel.Schedule(entry, _clock.Now + TimeSpan.FromMilliseconds(10));
@@ -68,7 +68,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void Cancel_OfAMiddleEntryOfASlot_LeavesItsNeighbours()
+    public void Canceling_an_entry_does_not_affect_others_in_its_slot()
     {
         var entries = Enumerable.Range(0, 3).Select(_ => new Entry(_clock)).ToArray();
         foreach (var entry in entries)
@@ -82,7 +82,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void Random_SchedulesMovesAndCancels_EndAsAPlainListWould()
+    public void Random_schedules_and_cancellations_match_a_simple_model()
     {
         var random = new Random(20261121);
         var entries = Enumerable.Range(0, 500).Select(_ => new Entry(_clock)).ToArray();
@@ -116,7 +116,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void A_wheel_of_any_size_has_one_timer_and_an_empty_one_none_armed()
+    public void Wheel_arms_one_timer_for_any_number_of_entries_and_none_when_empty()
     {
         _time.ArmedTimers.ShouldBe(0);
         var entries = Enumerable.Range(0, 1_000).Select(_ => new Entry(_clock)).ToArray();
@@ -132,7 +132,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void Entries_AreWhatIsOnTheWheelNow()
+    public void Entries_returns_the_currently_scheduled_entries()
     {
         var entries = Enumerable.Range(0, 3).Select(_ => new Entry(_clock)).ToArray();
         foreach (var entry in entries)
@@ -143,7 +143,7 @@ public sealed class TimingWheelTests : IDisposable
     }
 
     [Fact]
-    public void Dispose_CallsNothingAnyMoreAndRefusesMore()
+    public void Disposed_wheel_fires_no_entries_and_rejects_new_ones()
     {
         var entry = new Entry(_clock);
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20)).ShouldBeTrue();

@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A reply from Redis confirms only the entry that it refers to, as of the time its request was sent.</summary>
 [Tier.Redis]
-public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis)
+public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
     private static readonly TimeSpan Budget = new RedisLockOptions().LocalPassBudget;
 
@@ -20,9 +20,9 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
         await Should.ThrowAsync<LockUnavailableException>(() => waiter);
         await holder.UntilLostAsync(Patience.ForCall);
         busy.Network.PassReplies();
-        await Eventually.BecomesTrueAsync(() => !holder.Hold.Tokens.AreExpected, "the reply has arrived");
+        await Eventually.BecomesTrueAsync(() => !holder.Entry.Tokens.HasPendingRequest, "the reply has arrived");
 
-        (await LockOf(Elsewhere, "mutex").TryAcquireAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
+        (await CreateLock(Elsewhere, "mutex").TryAcquireAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
         (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
         await closing.WithPatience();
     }
@@ -39,10 +39,10 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
         // With a background release, the coordinator discards the entry before either reply arrives.
         await holder.DisposeAsync();
         busy.Network.PassReplies();
-        await Eventually.BecomesTrueAsync(() => !holder.Hold.Tokens.AreExpected, "the reply has arrived");
+        await Eventually.BecomesTrueAsync(() => !holder.Entry.Tokens.HasPendingRequest, "the reply has arrived");
 
         (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        busy.Locks.Sweeping.ShouldBe(0);
+        busy.Locks.SweepCount.ShouldBe(0);
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
 
         (await release.WithPatience()).ShouldBe(!isLost);
         await using var next = (RedisLease)await waiter;
-        (next.Hold == holder.Hold).ShouldBe(!isLost);
+        (next.Entry == holder.Entry).ShouldBe(!isLost);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
         var younger = await WaitAsync(Here, "semaphore", permits: 2);
         older = await PassPermitAsync(older, joins: 1);
         younger = await PassPermitAsync(younger, joins: 2);
-        await Server.CliAsync("ZREM", Key, ((RedisLease)younger).Hold.Id);
+        await Server.CliAsync("ZREM", Key, ((RedisLease)younger).Entry.Id);
         await using var competitor = await WaitAsync(Elsewhere, "semaphore", permits: 2);
 
         Time.Advance(0.75 * Budget);
@@ -99,7 +99,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeers(redis
     {
         peer.Network.HoldReplies();
         var first = WaitAsync(peer, "mutex");
-        var second = LockOf(peer, "mutex").AcquireAsync(Long, cancellation).AsTask().WithPatience();
+        var second = CreateLock(peer, "mutex").AcquireAsync(Long, cancellation).AsTask().WithPatience();
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", Key)).Number == 1, "Redis has granted the mutex");
         var counter = await ReadTokenCounterAsync();
 

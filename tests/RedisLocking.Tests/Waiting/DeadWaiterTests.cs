@@ -17,7 +17,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
     private readonly ManualTime _listening = new();
 
     [Fact]
-    public async Task A_head_that_died_before_the_release_is_passed_over_at_once()
+    public async Task First_waiter_that_died_before_the_release_is_skipped_immediately()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -27,21 +27,21 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var places = await server.UntilQueuedAsync(Key, places: 2);
+        var entries = await server.UntilQueuedAsync(Key, entries: 2);
         await b.CutOffAsync();
-        await server.UntilUnheardAsync(b);
+        await server.UntilUnsubscribedAsync(b);
 
         await holder.DisposeAsync();
         await using var lease = await next.WithPatience();
 
         // C's clock is frozen, so C would never have detected the end of the dead waiter's handoff window.
         c.HandOffs("remote").ShouldBe(1);
-        lease.LeaseId.ShouldBe(places[1]);
-        (await server.PlacesAsync(Key)).ShouldBeEmpty();
+        lease.LeaseId.ShouldBe(entries[1]);
+        (await server.QueueEntriesAsync(Key)).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task When_every_head_is_dead_the_lock_is_free()
+    public async Task Lock_is_free_after_a_release_when_every_waiter_is_dead()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -50,7 +50,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         await b.CutOffAsync();
-        await server.UntilUnheardAsync(b);
+        await server.UntilUnsubscribedAsync(b);
 
         (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
 
@@ -58,7 +58,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_head_that_died_after_it_was_granted_costs_its_claim_and_no_TTL()
+    public async Task Waiter_that_dies_after_a_handoff_blocks_the_lock_for_the_handoff_window_rather_than_the_TTL()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -68,15 +68,15 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await server.UntilQueuedAsync(Key, places: 2);
+        await server.UntilQueuedAsync(Key, entries: 2);
 
         b.Network.HoldReplies();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         await b.CutOffAsync();
         await using var lease = await next.WithPatience();
 
-        var waited = TimeProvider.System.GetElapsedTime(began);
+        var waited = TimeProvider.System.GetElapsedTime(startedAt);
         output.WriteLine($"served after {waited.TotalMilliseconds:0} ms");
         waited.ShouldBeLessThan(TimeSpan.FromSeconds(10));
     }

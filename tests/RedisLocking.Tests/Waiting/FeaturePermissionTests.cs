@@ -27,7 +27,7 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
     [InlineData("elections", "elections")]
     [InlineData("jobs", "idempotent endpoints")]
     [InlineData("administration", "administration")]
-    public async Task A_feature_works_with_the_permissions_of_its_row(string feature, string row)
+    public async Task Feature_works_with_only_its_documented_permissions(string feature, string row)
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For(row));
         await using var a = Providers.Open(_redis.Server);

@@ -16,11 +16,11 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     [InlineData("order:42", "order:42")]
     [InlineData("a name with spaces", "a name with spaces")]
     [InlineData("}{%", "%7D%7B%25")]
-    public async Task A_grant_that_nobody_waits_for_is_given_back_at_once(string name, string escaped)
+    public async Task Handoff_without_a_waiter_is_released_immediately(string name, string escaped)
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
         var key = $"{_prefix}:{{{escaped}}}";
-        var id = await GrantAsync(peer, key);
+        var id = await SendHandoffAsync(peer, key);
 
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, $"the grant of {id} was released");
 
@@ -29,7 +29,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_grant_that_nobody_waits_for_goes_to_the_next_one_in_the_queue()
+    public async Task Handoff_without_a_waiter_goes_to_the_next_waiter_in_the_queue()
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
         await using var next = await Peer.OpenAsync(Server, _prefix);
@@ -46,14 +46,14 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_grant_of_a_lock_that_the_id_does_not_have_changes_nothing()
+    public async Task Handoff_message_for_an_ID_that_does_not_hold_the_lock_changes_nothing()
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
         await using var holder = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var key = $"{_prefix}:{{order:42}}";
 
         (await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 v1/x/1/{peer.Random}/999 {key}")).Number.ShouldBe(1);
-        await GivesBackAsync(peer);
+        await ShouldReleaseUnexpectedHandoffAsync(peer);
 
         (await Server.CliAsync("GET", key)).Text.ShouldBe(holder.LeaseId);
         holder.ThrowIfLost();
@@ -73,7 +73,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     [InlineData("v1 5 1000 ID PREFIX:token")]
     [InlineData("v1 5 1000 ID PREFIX:{}")]
     [InlineData("v1 5 1000 ID somebody-elses-key-that-is-longer-than-the-prefix")]
-    public async Task What_is_no_grant_of_this_version_is_ignored(string message)
+    public async Task Malformed_handoff_message_is_ignored(string message)
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
         var id = $"v1/x/1/{peer.Random}/998";
@@ -82,21 +82,21 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         message = message.Replace("ID", id).Replace("KEY", key).Replace("PREFIX", _prefix);
 
         (await Server.CliAsync("PUBLISH", peer.WakeChannel, message)).Number.ShouldBe(1);
-        await GivesBackAsync(peer);
+        await ShouldReleaseUnexpectedHandoffAsync(peer);
 
         (await Server.CliAsync("GET", key)).Text.ShouldBe(id);
-        peer.Locks.Sweeping.ShouldBe(0);
+        peer.Locks.SweepCount.ShouldBe(0);
     }
 
     /// <summary>Verifies that the process is still subscribed and has handled all previous messages.</summary>
-    private async Task GivesBackAsync(Peer peer)
+    private async Task ShouldReleaseUnexpectedHandoffAsync(Peer peer)
     {
         var key = $"{_prefix}:{{{Guid.NewGuid():N}}}";
-        await GrantAsync(peer, key);
+        await SendHandoffAsync(peer, key);
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "a later grant was released");
     }
 
-    private async Task<string> GrantAsync(Peer peer, string key)
+    private async Task<string> SendHandoffAsync(Peer peer, string key)
     {
         var id = $"v1/x/1/{peer.Random}/999";
         await Server.CliAsync("SET", key, id, "PX", "60000");

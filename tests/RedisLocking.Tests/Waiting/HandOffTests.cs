@@ -16,7 +16,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     private string Key => $"{_prefix}:{{order:42}}";
 
     [Fact]
-    public async Task A_waiter_is_given_the_lock_by_message_and_has_it_for_a_full_TTL()
+    public async Task Waiter_receives_the_lock_by_message_and_holds_it_for_a_full_TTL()
     {
         await using var a = await OpenAsync();
         var time = new ManualTime(); // With a frozen clock, B doesn't poll, so only the message can serve it.
@@ -36,7 +36,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_channel_prefix_of_the_connection_string_keeps_no_message_from_its_waiter()
+    public async Task Channel_prefix_in_the_connection_string_does_not_block_handoff_messages()
     {
         await using var a = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix);
         await using var b = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix, new ManualTime()); // With a frozen clock, B doesn't poll.
@@ -53,7 +53,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_channel_prefix_of_the_applications_connection_keeps_no_message_from_its_waiter()
+    public async Task Channel_prefix_of_an_application_managed_connection_does_not_block_handoff_messages()
     {
         await using var a = await OpenAsync();
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},channelPrefix=shop:");
@@ -76,7 +76,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_waiter_asks_four_times_in_a_claim_and_sends_nothing_else()
+    public async Task Waiter_polls_at_most_four_times_per_handoff_window()
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
@@ -84,19 +84,19 @@ public sealed class HandOffTests(RedisServerFixture redis)
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(Key);
 
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         var before = b.Network.ScriptCalls;
         await Task.Delay(TimeSpan.FromSeconds(1.2));
-        var asks = b.Network.ScriptCalls - before;
-        var most = (int)(TimeProvider.System.GetElapsedTime(began) / TimeSpan.FromMilliseconds(250)) + 1;
+        var polls = b.Network.ScriptCalls - before;
+        var maxPolls = (int)(TimeProvider.System.GetElapsedTime(startedAt) / TimeSpan.FromMilliseconds(250)) + 1;
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithPatience();
-        asks.ShouldBeInRange(1, most);
+        polls.ShouldBeInRange(1, maxPolls);
     }
 
     [Fact]
-    public async Task Processes_are_served_in_the_order_in_which_they_came()
+    public async Task Processes_are_served_in_arrival_order()
     {
         var peers = new List<Peer>();
         try
@@ -115,8 +115,8 @@ public sealed class HandOffTests(RedisServerFixture redis)
             await holder.DisposeAsync();
             await Task.WhenAll(waiters).WithPatience();
 
-            served.Select(one => one.Peer).ShouldBe([1, 2, 3, 4]);
-            served.Select(one => one.Token).ShouldBeInOrder(SortDirection.Ascending);
+            served.Select(turn => turn.Peer).ShouldBe([1, 2, 3, 4]);
+            served.Select(turn => turn.Token).ShouldBeInOrder(SortDirection.Ascending);
             (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
 
             async Task WaitAndLeaveAsync(int peer)
@@ -133,7 +133,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_next_local_waiter_inherits_the_place_of_the_one_that_gave_up()
+    public async Task Next_local_waiter_inherits_the_queue_entry_of_a_canceled_waiter()
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
@@ -141,27 +141,27 @@ public sealed class HandOffTests(RedisServerFixture redis)
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
         var first = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        var heir = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var nextLocal = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(Key);
-        var rival = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var places = await Server.UntilQueuedAsync(Key, places: 2);
+        var competitor = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var entries = await Server.UntilQueuedAsync(Key, entries: 2);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first.WithPatience());
-        (await Server.PlacesAsync(Key)).ShouldBe(places);
+        (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
 
-        var inherited = await heir.WithPatience();
-        inherited.LeaseId.ShouldBe(places[0]);
-        rival.IsCompleted.ShouldBeFalse();
+        var inherited = await nextLocal.WithPatience();
+        inherited.LeaseId.ShouldBe(entries[0]);
+        competitor.IsCompleted.ShouldBeFalse();
         await inherited.DisposeAsync();
-        await using var last = await rival.WithPatience();
-        last.LeaseId.ShouldBe(places[1]);
+        await using var last = await competitor.WithPatience();
+        last.LeaseId.ShouldBe(entries[1]);
     }
 
     [Fact]
     [NotOnGarnet]
-    public async Task A_queue_that_is_given_up_is_left_without_a_trace()
+    public async Task Queue_key_is_deleted_when_the_last_waiter_cancels()
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();

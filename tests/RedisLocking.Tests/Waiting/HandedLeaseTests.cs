@@ -6,18 +6,18 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Verifies that a lease acquired through a handoff has the same guarantees as one acquired on a free lock.</summary>
 [Tier.Redis]
-public sealed class HandedLeaseTests : UnansweredTests
+public sealed class HandedLeaseTests : LostReplyTestBase
 {
     private const string Key = "locks:{job}";
 
     [Theory]
     [Tier.System]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task A_pause_right_after_a_hand_off_costs_no_lease(string kind)
+    public async Task Pause_right_after_a_handoff_does_not_lose_the_lease(string kind)
     {
         var time = new ManualTime();
         await using var next = await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl, time: time);
-        var holder = await Others.Locks.RivalOf(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Others.Locks.ConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = next.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
@@ -35,7 +35,7 @@ public sealed class HandedLeaseTests : UnansweredTests
     [Theory]
     [InlineData("mutex")]
     [InlineData("permit")]
-    public async Task A_waiter_that_missed_its_turn_is_the_next_one(string kind)
+    public async Task Waiter_that_missed_its_turn_rejoins_at_the_head_of_the_queue(string kind)
     {
         await using var last = await Peer.OpenAsync(Server);
         var holder = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -43,33 +43,33 @@ public sealed class HandedLeaseTests : UnansweredTests
         await Peer.UntilJoinedAsync(kind: kind == "permit" ? "semaphore" : kind);
         var id = (await Server.UntilQueuedAsync(Key))[0];
         var behind = last.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
-        await Server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, entries: 2);
 
         // Simulate an expired handoff window, after which the lock has gone to the next waiter.
         await Server.CliAsync("ZREM", $"{Key}:queue", id);
 
-        (await Server.UntilQueuedAsync(Key, places: 2))[0].ShouldContain(Peer.Random);
+        (await Server.UntilQueuedAsync(Key, entries: 2))[0].ShouldContain(Peer.Random);
         await holder.DisposeAsync();
         await Task.WhenAll(new[] { slow, behind }.Select(async waiting => await (await waiting).DisposeAsync())).WithPatience();
     }
 
     [Fact]
-    public async Task A_hold_near_its_longest_time_gets_the_full_TTL_before_it_passes_inside_the_process()
+    public async Task Entry_close_to_MaxHold_is_extended_before_it_is_passed_within_the_process()
     {
         var time = new ManualTime();
-        var longest = TimeSpan.FromSeconds(10);
-        await using var peer = await Peer.OpenAsync(Server, configure: options => (options.MaxHold, options.LocalPassBudget) = (longest, longest), time: time);
+        var maxHold = TimeSpan.FromSeconds(10);
+        await using var peer = await Peer.OpenAsync(Server, configure: options => (options.MaxHold, options.LocalPassBudget) = (maxHold, maxHold), time: time);
         var holder = await Others.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
         var first = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
         var second = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
         await peer.UntilJoinedAsync();
         await holder.DisposeAsync();
         var lease = await first.WithPatience();
-        time.Advance(longest * 0.9);
+        time.Advance(maxHold * 0.9);
 
         await lease.DisposeAsync();
 
         await using var next = (RedisLease)await second.WithPatience();
-        (next.Hold.Until - next.GrantedAt).ShouldBe(longest - LeaseClock.Margin(longest));
+        (next.Entry.ExpiresAt - next.GrantedAt).ShouldBe(maxHold - LeaseClock.Margin(maxHold));
     }
 }

@@ -22,7 +22,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_join_that_arrives_after_its_waiter_joined_under_another_id_is_swept()
+    public async Task Join_that_arrives_after_its_waiter_rejoined_with_another_ID_is_swept()
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
@@ -33,11 +33,11 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
         await (await waiting.WithPatience()).DisposeAsync();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
 
-        await TakesAndIsSweptAsync(late);
+        await ShouldAcquireAndBeSweptAsync(late);
     }
 
     [Fact]
-    public async Task A_join_that_arrives_after_its_waiter_gave_up_is_swept()
+    public async Task Join_that_arrives_after_its_waiter_was_canceled_is_swept()
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
@@ -47,30 +47,30 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
         await holder.DisposeAsync();
-        await Server.UntilQueuedAsync(Key, places: 0);
+        await Server.UntilQueuedAsync(Key, entries: 0);
 
-        await TakesAndIsSweptAsync(late);
+        await ShouldAcquireAndBeSweptAsync(late);
     }
 
     [Fact]
-    public async Task A_join_that_arrives_late_behind_a_holder_costs_nobody_his_turn()
+    public async Task Join_that_arrives_late_behind_a_holder_does_not_change_the_queue_order()
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await late.Caught.WithPatience();
-        var place = (await Server.UntilQueuedAsync(Key))[0];
+        var queuedId = (await Server.UntilQueuedAsync(Key))[0];
 
         await late.DeliverAsync().WithPatience();
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithPatience();
-        lease.LeaseId.ShouldBe(place);
-        await Server.UntilQueuedAsync(Key, places: 0);
+        lease.LeaseId.ShouldBe(queuedId);
+        await Server.UntilQueuedAsync(Key, entries: 0);
         lease.ThrowIfLost();
     }
 
-    private async Task TakesAndIsSweptAsync(DetainedRequest late)
+    private async Task ShouldAcquireAndBeSweptAsync(DetainedRequest late)
     {
         var before = await LastTokenAsync();
         await late.DeliverAsync().WithPatience();

@@ -13,7 +13,7 @@ public sealed class LateMessageTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_grant_that_is_heard_after_its_claim_starts_nobody()
+    public async Task Handoff_message_that_arrives_after_the_handoff_window_grants_no_lease()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -23,7 +23,7 @@ public sealed class LateMessageTests
         var late = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await server.UntilQueuedAsync(Key);
         b.Network.HoldReplies();
-        await server.UntilAskedAsync();
+        await server.UntilScriptRunAsync();
         await holder.DisposeAsync();
         await server.UntilHeldByAsync(Key, b);
 
@@ -41,7 +41,7 @@ public sealed class LateMessageTests
     }
 
     [Fact]
-    public async Task A_grant_that_was_found_by_asking_is_not_taken_twice_when_its_message_comes()
+    public async Task Handoff_that_a_poll_accepted_is_not_accepted_again_when_its_message_arrives()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);

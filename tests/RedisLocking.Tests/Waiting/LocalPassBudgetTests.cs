@@ -15,7 +15,7 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
     private string Key => $"{_prefix}:{{order:42}}";
 
     [Fact]
-    public async Task Without_a_budget_two_processes_take_turns()
+    public async Task Without_a_pass_budget_two_processes_take_turns()
     {
         await using var a = await OpenAsync(TimeSpan.Zero);
         await using var b = await OpenAsync(TimeSpan.Zero);
@@ -54,9 +54,9 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
         var longest = TimeSpan.Zero;
         for (var round = 0; round < 20; round++)
         {
-            var began = TimeProvider.System.GetTimestamp();
+            var startedAt = TimeProvider.System.GetTimestamp();
             await using var lease = await other.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
-            var waited = TimeProvider.System.GetElapsedTime(began);
+            var waited = TimeProvider.System.GetElapsedTime(startedAt);
             longest = waited > longest ? waited : longest;
         }
 

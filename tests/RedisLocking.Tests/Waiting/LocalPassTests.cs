@@ -20,7 +20,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     [InlineData(50, 1)]
     [InlineData(600, 1)]
     [InlineData(2500, 2)]
-    public async Task Local_waiters_are_served_in_order_with_a_command_for_2048_of_them(int count, int topUps)
+    public async Task Local_waiters_are_served_in_order_with_one_token_request_per_2048_waiters(int count, int topUps)
     {
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -33,11 +33,11 @@ public sealed class LocalPassTests(RedisServerFixture redis)
 
         // Expect one token request per 2,048 waiters, plus the final release. The two extra calls allow for renewals if this takes 10 s.
         (here.Network.ScriptCalls - before).ShouldBeInRange(topUps + 1, topUps + 3);
-        served.Select(one => one.Waiter).ShouldBe(Enumerable.Range(0, count));
-        FencingToken[] tokens = [holder.FencingToken, .. served.Select(one => one.Token)];
+        served.Select(turn => turn.Waiter).ShouldBe(Enumerable.Range(0, count));
+        FencingToken[] tokens = [holder.FencingToken, .. served.Select(turn => turn.Token)];
         tokens.ShouldBeInOrder(SortDirection.Ascending);
         tokens.ShouldBeUnique();
-        string[] leaseIds = [holder.LeaseId, .. served.Select(one => one.LeaseId)];
+        string[] leaseIds = [holder.LeaseId, .. served.Select(turn => turn.LeaseId)];
         leaseIds.ShouldBeUnique();
         here.HandOffs("local").ShouldBe(count);
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
@@ -50,7 +50,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task The_next_holder_of_the_lock_elsewhere_has_a_greater_token_than_all_who_had_it_here()
+    public async Task Next_holder_in_another_process_has_a_greater_token_than_all_local_holders()
     {
         await using var here = await OpenAsync();
         await using var elsewhere = await OpenAsync();
@@ -69,7 +69,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_lease_that_was_passed_on_is_dead_and_cannot_touch_the_next_one()
+    public async Task Passed_lease_is_invalid_and_cannot_affect_its_successor()
     {
         await using var here = await OpenAsync();
         var passed = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -90,7 +90,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_lease_that_was_passed_on_is_renewed_for_its_new_holder()
+    public async Task Passed_lease_is_renewed_for_its_new_holder()
     {
         await using var here = await OpenAsync(options => options.Ttl = TimeSpan.FromSeconds(2));
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -106,7 +106,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Waiters_that_asked_for_another_TTL_get_their_own_in_Redis()
+    public async Task Waiters_that_request_a_different_TTL_acquire_the_lock_through_Redis()
     {
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -131,7 +131,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_waiter_with_a_longest_hold_is_not_passed_to_and_is_held_to_its_own()
+    public async Task Waiter_with_a_different_MaxHold_is_not_passed_the_lock_and_its_limit_applies()
     {
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -147,20 +147,20 @@ public sealed class LocalPassTests(RedisServerFixture redis)
 
     [Fact]
     [Tier.System]
-    public async Task A_longest_hold_begins_anew_with_each_holder_it_is_passed_to()
+    public async Task MaxHold_restarts_for_each_holder_of_a_passed_mutex()
     {
         var maxHold = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42", maxHold).AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = here.Locks.Mutex("order:42", maxHold).AcquireAsync(Long).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(1));
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithPatience();
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
 
-        TimeProvider.System.GetElapsedTime(began).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.5));
+        TimeProvider.System.GetElapsedTime(startedAt).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.5));
     }
 
     // Use a 10-second pass budget, so that a busy machine doesn't affect these tests.

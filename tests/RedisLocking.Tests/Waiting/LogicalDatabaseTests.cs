@@ -31,7 +31,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_release_wakes_the_waiter_of_its_own_database_alone()
+    public async Task Release_wakes_only_the_waiter_in_its_own_database()
     {
         var staged = await _staging.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
         var real = await _production.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -50,7 +50,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
-    public async Task A_forced_release_ends_the_lease_of_its_own_database_alone(string kind)
+    public async Task Forced_release_revokes_only_the_lease_in_its_own_database(string kind)
     {
         await using var staged = await _staging.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
         await using var real = await _production.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -58,13 +58,13 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
         (await _staging.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
 
         await staged.Lost.CancelledAsync();
-        await UntilHeardInProductionAsync();
+        await DrainProductionMessagesAsync();
         real.ThrowIfLost();
         (await _production.Locks.Administration.FindAsync(Name).WithPatience()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task An_election_is_led_and_observed_in_its_own_database_alone()
+    public async Task Election_is_led_and_observed_only_in_its_own_database()
     {
         await using var staged = await _staging.Locks.Election(Name).CampaignAsync("staged").WithPatience();
         await using var real = await _production.Locks.Election(Name).CampaignAsync("real").WithPatience();
@@ -75,7 +75,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
         await staged.ProclaimAsync("staged again").AsTask().WithPatience();
         await _staging.Locks.Administration.ForceReleaseAsync(Name).WithPatience();
         await staged.Lost.CancelledAsync();
-        await UntilHeardInProductionAsync();
+        await DrainProductionMessagesAsync();
         real.ThrowIfLost();
         await real.ProclaimAsync("real again").AsTask().WithPatience();
 
@@ -85,7 +85,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task A_session_ends_in_its_own_database_alone()
+    public async Task Closing_a_session_affects_only_its_own_database()
     {
         var staged = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithPatience();
         await using var real = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithPatience();
@@ -97,14 +97,14 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
         await _staging.Locks.Administration.ForceReleaseAsync(Name).WithPatience();
         (await staged.CloseAsync().AsTask().WithPatience()).ShouldBeTrue();
 
-        await UntilHeardInProductionAsync();
+        await DrainProductionMessagesAsync();
         real42.ThrowIfLost();
         real43.ThrowIfLost();
         real.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
     /// <summary>Waits until production has received a new forced release, and therefore all previous ones.</summary>
-    private async Task UntilHeardInProductionAsync()
+    private async Task DrainProductionMessagesAsync()
     {
         await using var last = await _production.Locks.Mutex("last").AcquireAsync(TimeSpan.Zero).WithPatience();
         await _production.Locks.Administration.ForceReleaseAsync("last").WithPatience();

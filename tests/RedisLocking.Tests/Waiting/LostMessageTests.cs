@@ -11,7 +11,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_waiter_whose_subscription_is_cut_right_before_the_release_joins_anew_and_is_served()
+    public async Task Waiter_whose_subscription_drops_right_before_the_release_rejoins_and_is_served()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -19,7 +19,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var b = await Peer.OpenAsync(server, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var place = (await server.UntilQueuedAsync(Key))[0];
+        var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
 
         // B was subscribed when it polled but isn't now, so the release considers it dead and removes its queue entry.
@@ -36,35 +36,35 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             },
             "the waiter was served by its next poll");
         await using var lease = await waiting;
-        lease.LeaseId.ShouldNotBe(place);
+        lease.LeaseId.ShouldNotBe(queuedId);
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }
 
     [Fact]
-    public async Task A_waiter_that_said_it_cannot_hear_is_granted_and_finds_it_by_asking()
+    public async Task Waiter_that_is_marked_as_unsubscribed_finds_its_handoff_by_polling()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var place = (await server.UntilQueuedAsync(Key))[0];
+        var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await Eventually.BecomesTrueAsync(
-            async () => (await server.CliAsync("ZSCORE", $"{Key}:queue", place)).Text == "1", "the queue entry is marked as unsubscribed");
+            async () => (await server.CliAsync("ZSCORE", $"{Key}:queue", queuedId)).Text == "1", "the queue entry is marked as unsubscribed");
 
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithPatience();
-        Print("served after", began);
-        lease.LeaseId.ShouldBe(place);
+        Print("served after", startedAt);
+        lease.LeaseId.ShouldBe(queuedId);
         await Eventually.BecomesTrueAsync(() => b.HandOffs("promoted") == 1, "the grant was counted");
     }
 
     [Fact]
-    public async Task A_message_that_is_lost_with_its_connection_costs_a_reconnect_and_no_grant()
+    public async Task Handoff_whose_message_is_lost_with_its_connection_is_found_after_a_reconnect()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -85,7 +85,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_process_listens_again_after_its_subscription_was_cut()
+    public async Task Process_resubscribes_after_its_subscription_is_dropped()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -93,7 +93,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var b = await Peer.OpenAsync(server, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var place = (await server.UntilQueuedAsync(Key))[0];
+        var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
 
@@ -102,19 +102,19 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             async () =>
             {
                 time.Advance(TimeSpan.FromMilliseconds(50));
-                return await server.IsHeardAsync(b);
+                return await server.IsSubscribedAsync(b);
             },
             "the process listens on its wake channel");
 
         // From here on, B's clock is frozen again, so B no longer polls.
         await holder.DisposeAsync();
         await using var lease = await waiting.WithPatience();
-        lease.LeaseId.ShouldBe(place);
+        lease.LeaseId.ShouldBe(queuedId);
         b.HandOffs("remote").ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_subscription_that_the_client_only_believes_in_is_made_again()
+    public async Task Subscription_that_was_dropped_without_the_client_noticing_is_restored()
     {
         await using var server = await RedisServer.StartAsync();
         Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "Before Redis 7.0, a user who loses the right to a channel keeps the subscription.");
@@ -126,28 +126,28 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         // Revoking the channel permission drops the subscription, which only a poll detects. The client retries multiple times while it reconnects,
         // so restore the permission only after the rejections have stopped.
         await server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
-        await server.UntilUnheardAsync(b);
-        async Task<bool> WasRefusedAsync() => (await server.CliAsync("ACL", "LOG")).ToString().Contains(b.WakeChannel, StringComparison.Ordinal);
-        await Eventually.BecomesTrueAsync(WasRefusedAsync, "the client was denied access to its channel");
+        await server.UntilUnsubscribedAsync(b);
+        async Task<bool> WasDeniedAsync() => (await server.CliAsync("ACL", "LOG")).ToString().Contains(b.WakeChannel, StringComparison.Ordinal);
+        await Eventually.BecomesTrueAsync(WasDeniedAsync, "the client was denied access to its channel");
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 await server.CliAsync("ACL", "LOG", "RESET");
                 await Task.Delay(500);
-                return !await WasRefusedAsync();
+                return !await WasDeniedAsync();
             },
             "the client has stopped trying");
         await server.CliAsync("ACL", "SETUSER", "default", "allchannels");
-        (await server.IsHeardAsync(b)).ShouldBeFalse();
+        (await server.IsSubscribedAsync(b)).ShouldBeFalse();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
 
-        await server.UntilHeardAsync(b);
+        await server.UntilSubscribedAsync(b);
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
     }
 
     [Fact]
-    public async Task A_drain_of_64_waiters_whose_subscriptions_are_cut_all_the_time_serves_each_once_and_one_at_a_time()
+    public async Task Sixty_four_waiters_are_served_exclusively_while_their_subscriptions_keep_dropping()
     {
         await using var server = await RedisServer.StartAsync();
         var peers = new List<Peer>();
@@ -160,7 +160,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             var tokens = new List<FencingToken> { holder.FencingToken };
             var inside = 0;
             var waiters = Enumerable.Range(0, 64).Select(index => WaitAndLeaveAsync(peers[index % 8])).ToArray();
-            await server.UntilQueuedAsync(Key, places: 7);
+            await server.UntilQueuedAsync(Key, entries: 7);
 
             await operations.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
             await holder.DisposeAsync();
@@ -192,5 +192,5 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         }
     }
 
-    private void Print(string what, long since) => output.WriteLine($"{what} {TimeProvider.System.GetElapsedTime(since).TotalMilliseconds:0} ms");
+    private void Print(string label, long since) => output.WriteLine($"{label} {TimeProvider.System.GetElapsedTime(since).TotalMilliseconds:0} ms");
 }

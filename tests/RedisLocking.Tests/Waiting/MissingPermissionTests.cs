@@ -10,7 +10,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     // Commands that are needed for waiting, connecting, and inspecting locks, but not for a release or renewal.
-    private static readonly string[] Elsewhere = ["info", "subscribe", "unsubscribe", "scan", "zcount", "zrangebyscore"];
+    private static readonly string[] UnrelatedCommands = ["info", "subscribe", "unsubscribe", "scan", "zcount", "zrangebyscore"];
 
     private RestrictedRedis _redis = null!;
 
@@ -26,7 +26,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_release_hands_the_lock_over_or_names_the_missing_permission(string kind)
+    public async Task Release_hands_off_the_lock_or_reports_the_missing_permission(string kind)
     {
         await using var a = Providers.Open(_redis.Server);
         await using var b = Providers.Open(_redis.Server);
@@ -45,9 +45,9 @@ public sealed class MissingPermissionTests : IAsyncLifetime
             {
                 (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue(name);
             }
-            catch (LockUnavailableException refused)
+            catch (LockUnavailableException exception)
             {
-                refused.Message.ShouldContain($"lacks a permission, +{missing} ");
+                exception.Message.ShouldContain($"lacks a permission, +{missing} ");
             }
 
             await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", $"+{missing}");
@@ -55,16 +55,16 @@ public sealed class MissingPermissionTests : IAsyncLifetime
             {
                 await (await waiting.WithPatience()).ReleaseAsync().WithPatience();
             }
-            catch (LockUnavailableException refused)
+            catch (LockUnavailableException exception)
             {
-                refused.Message.ShouldContain($"lacks a permission, +{missing} ");
+                exception.Message.ShouldContain($"lacks a permission, +{missing} ");
             }
         }
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_lease_that_may_not_be_renewed_runs_out_and_the_log_names_the_missing_permission(string kind)
+    public async Task Lease_whose_renewal_is_denied_expires_and_the_missing_permission_is_logged(string kind)
     {
         using var log = new RecordedLog(LogLevel.Warning);
         var ttl = TimeSpan.FromSeconds(6);
@@ -81,7 +81,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
     }
 
     private static IEnumerable<string> Commands() =>
-        DocumentedPermissions.Line.Where(rule => rule.StartsWith('+') && rule[1] != '@').Select(rule => rule[1..]).Except(Elsewhere);
+        DocumentedPermissions.Line.Where(rule => rule.StartsWith('+') && rule[1] != '@').Select(rule => rule[1..]).Except(UnrelatedCommands);
 
     private static async Task<ILockLease> AcquireAsync(RedisLockProvider locks, ILockSession session, string kind, string name) => kind switch
     {

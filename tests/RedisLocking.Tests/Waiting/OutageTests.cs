@@ -11,7 +11,7 @@ public sealed class OutageTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_provider_that_closes_has_left_the_queue_when_it_is_closed()
+    public async Task Closed_provider_has_left_the_queue()
     {
         // Use a new server, so that the leave script must be loaded while the provider closes.
         await using var server = await RedisServer.StartAsync();
@@ -23,12 +23,12 @@ public sealed class OutageTests
 
         await b.DisposeAsync();
 
-        (await server.PlacesAsync(Key)).ShouldBeEmpty();
+        (await server.QueueEntriesAsync(Key)).ShouldBeEmpty();
         (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("provider was closed");
     }
 
     [Fact]
-    public async Task A_provider_that_closes_while_it_is_granted_passes_the_grant_on()
+    public async Task Provider_that_closes_during_a_handoff_passes_the_lock_to_the_next_waiter()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -38,7 +38,7 @@ public sealed class OutageTests
         var closed = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await server.UntilQueuedAsync(Key, places: 2);
+        await server.UntilQueuedAsync(Key, entries: 2);
         b.Network.HoldReplies();
         await holder.DisposeAsync();
         await server.UntilHeldByAsync(Key, b);
@@ -53,16 +53,16 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task A_provider_that_closes_while_an_acquire_travels_gives_the_lock_back()
+    public async Task Provider_that_closes_while_an_acquire_is_in_flight_releases_the_lock()
     {
         await using var server = await RedisServer.StartAsync();
         await using var b = await Peer.OpenAsync(server);
         b.Network.HoldReplies();
-        var travelling = b.Locks.Mutex("order:42").TryAcquireAsync().AsTask();
+        var inFlight = b.Locks.Mutex("order:42").TryAcquireAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()).Contains(Key), "the acquire has run");
 
         var closing = b.Locks.DisposeAsync();
-        await Should.ThrowAsync<LockUnavailableException>(() => travelling.WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => inFlight.WithPatience());
         b.Network.PassReplies();
         await closing;
 
@@ -70,7 +70,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task A_server_that_restarts_without_its_data_serves_who_waited_before()
+    public async Task Waiter_is_served_after_the_server_restarts_without_its_data()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -87,7 +87,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task A_waiter_joins_anew_behind_whoever_took_the_lock_after_a_restart()
+    public async Task Waiter_rejoins_behind_the_caller_that_acquired_the_lock_after_a_restart()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -109,7 +109,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task While_the_server_is_away_few_of_many_callers_try_and_all_are_told_why_not()
+    public async Task During_an_outage_few_calls_are_attempted_and_every_caller_gets_the_reason()
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(8));

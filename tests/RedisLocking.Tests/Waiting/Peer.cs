@@ -14,11 +14,11 @@ internal sealed class Peer : IAsyncDisposable
 
     private static readonly RedisScript[] Scripts =
     [
-        MutexScripts.All.Acquire, MutexScripts.All.Ask, MutexScripts.All.Extend, MutexScripts.All.Leave, MutexScripts.All.Release, MutexScripts.All.Renew,
-        PermitScripts.All.Acquire, PermitScripts.All.Ask, PermitScripts.All.Extend, PermitScripts.All.Leave, PermitScripts.All.Release, PermitScripts.All.Renew,
+        MutexScripts.All.Acquire, MutexScripts.All.Poll, MutexScripts.All.Extend, MutexScripts.All.Leave, MutexScripts.All.Release, MutexScripts.All.Renew,
+        PermitScripts.All.Acquire, PermitScripts.All.Poll, PermitScripts.All.Extend, PermitScripts.All.Leave, PermitScripts.All.Release, PermitScripts.All.Renew,
         MutexScripts.All.Detach, MutexScripts.All.Force, PermitScripts.All.Detach, PermitScripts.All.Force,
-        MutexScripts.All.LeaveAt, PermitScripts.All.LeaveAt, MutexScripts.All.Stay, PermitScripts.All.Stay, SessionScripts.All.Stay,
-        PermitScripts.Downgrade, JointScripts.Acquire, SessionScripts.All.Acquire, SessionScripts.All.Ask,
+        MutexScripts.All.ReleaseWithMinHold, PermitScripts.All.ReleaseWithMinHold, MutexScripts.All.KeepAlive, PermitScripts.All.KeepAlive, SessionScripts.All.KeepAlive,
+        PermitScripts.Downgrade, JointScripts.Acquire, SessionScripts.All.Acquire, SessionScripts.All.Poll,
     ];
 
     private readonly ManualTime? _time;
@@ -47,13 +47,13 @@ internal sealed class Peer : IAsyncDisposable
     /// <summary>Opens a peer and waits until it's subscribed to its wake channel. All scripts are loaded, so each step is a single command.</summary>
     public static async Task<Peer> OpenAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
-        var peer = await OpenUnheardAsync(server, prefix, configure, time);
-        await server.UntilHeardAsync(peer);
+        var peer = await OpenUnsubscribedAsync(server, prefix, configure, time);
+        await server.UntilSubscribedAsync(peer);
         return peer;
     }
 
     /// <summary>Opens a peer without waiting for its subscription.</summary>
-    public static async Task<Peer> OpenUnheardAsync(
+    public static async Task<Peer> OpenUnsubscribedAsync(
         RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
         foreach (var script in Scripts)
@@ -68,8 +68,8 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     /// <summary>Returns the number of handoffs of the specified type to waiters in this process: local, remote, or promoted.</summary>
-    public double HandOffs(string how, string kind = "mutex") =>
-        Measured.Sum("redislocking.handoffs", $"redislocking.handoff={how} redislocking.lock.kind={kind}");
+    public double HandOffs(string handoffType, string kind = "mutex") =>
+        Measured.Sum("redislocking.handoffs", $"redislocking.handoff={handoffType} redislocking.lock.kind={kind}");
 
     /// <summary>Waits until the process has recorded that it joined a queue the specified number of times.</summary>
     public Task UntilJoinedAsync(int times = 1, string kind = "mutex") => Eventually.BecomesTrueAsync(

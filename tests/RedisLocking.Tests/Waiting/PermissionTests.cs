@@ -25,20 +25,20 @@ public sealed class PermissionTests : IAsyncLifetime
 
     [Fact]
     [Tier.System]
-    public async Task The_documented_line_is_enough_for_everything_that_locks_do_and_no_more_than_that()
+    public async Task Documented_ACL_rules_are_necessary_and_sufficient()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line);
         await using (var a = Open())
         await using (var b = Open())
         {
-            await EverythingAsync(a, b);
-            await EveryKindAsync(a, b);
-            await EveryHandleAsync(a, b);
+            await ExerciseMutexAsync(a, b);
+            await ExerciseOtherKindsAsync(a, b);
+            await ExerciseHandlesAsync(a, b);
         }
 
-        await OnTheApplicationsClientAsync();
+        await ExerciseApplicationClientAsync();
 
-        await NothingOfOursWasRefusedAsync();
+        await ShouldHaveNoDeniedCommandsAsync();
         var statistics = (await Administrator.SendAsync("INFO", "commandstats")).Text!;
         var unused = DocumentedPermissions.Line.Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal))
             .Where(rule => !Regex.IsMatch(statistics, $"^cmdstat_{rule[1..]}[:|]", RegexOptions.Multiline));
@@ -46,7 +46,7 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_the_right_to_a_channel_waiters_find_their_grants_by_asking()
+    public async Task Waiters_without_channel_permission_find_their_handoffs_by_polling()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
         await using var a = Open();
@@ -63,7 +63,7 @@ public sealed class PermissionTests : IAsyncLifetime
 
     [Fact]
     [Tier.System]
-    public async Task Without_the_right_to_a_channel_not_every_ask_is_followed_by_another_try_to_listen()
+    public async Task Waiter_without_channel_permission_does_not_resubscribe_after_every_poll()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
         await using var a = Open();
@@ -82,15 +82,15 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whose_grants_wait_for_replicas_needs_the_right_to_wait_as_well_and_no_other()
+    public async Task ReplicaAcks_needs_only_the_additional_WAIT_permission()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Append("+wait"));
         await using var locks = Providers.Open(Server, options => options.ReplicaAcks = 1);
 
-        foreach (var one in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.Semaphore("smtp", 2)])
-            (await Should.ThrowAsync<LockUnavailableException>(() => one.TryAcquireAsync().WithPatience())).Message.ShouldContain("0 of 1 replicas");
+        foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.Semaphore("smtp", 2)])
+            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithPatience())).Message.ShouldContain("0 of 1 replicas");
 
-        await NothingOfOursWasRefusedAsync();
+        await ShouldHaveNoDeniedCommandsAsync();
     }
 
     [Theory]
@@ -101,23 +101,23 @@ public sealed class PermissionTests : IAsyncLifetime
     [InlineData("zadd")]
     [InlineData("zrange")]
     [InlineData("pexpire")]
-    public async Task A_free_lock_is_granted_or_the_missing_permission_is_named(string missing)
+    public async Task Free_lock_is_acquired_or_a_missing_permission_is_reported(string missing)
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => rule != $"+{missing}"));
         await using var locks = Open();
 
         IDistributedLock[] everyKind =
             [locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.WriteLock("prices"), locks.Semaphore("smtp", 2), locks.AllOf("a", "b")];
-        foreach (var one in everyKind)
+        foreach (var distributedLock in everyKind)
         {
             try
             {
-                await using var lease = await one.TryAcquireAsync().WithPatience();
+                await using var lease = await distributedLock.TryAcquireAsync().WithPatience();
                 lease.ShouldNotBeNull();
             }
-            catch (LockUnavailableException refused)
+            catch (LockUnavailableException exception)
             {
-                refused.Message.ShouldContain("lacks a permission");
+                exception.Message.ShouldContain("lacks a permission");
             }
         }
     }
@@ -134,7 +134,7 @@ public sealed class PermissionTests : IAsyncLifetime
     /// Exercises immediate acquisition, handoff, local pass, renewal, cancellation, loss, and resubscription. The administrator uses none of the
     /// documented commands.
     /// </summary>
-    private async Task EverythingAsync(RedisLockProvider a, RedisLockProvider b)
+    private async Task ExerciseMutexAsync(RedisLockProvider a, RedisLockProvider b)
     {
         var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         (await b.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
@@ -142,7 +142,7 @@ public sealed class PermissionTests : IAsyncLifetime
         using var cancellation = new CancellationTokenSource();
         var leaving = b.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         await WaitersAsync(1, leaving);
-        await DeafenAsync();
+        await InterruptSubscriptionsAsync();
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
         await WaitersAsync(0, Task.CompletedTask);
@@ -163,7 +163,7 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     /// <summary>Exercises readers of which one expires, a writer that waits for them, an election, and a semaphore that is requested as a mutex.</summary>
-    private async Task EveryKindAsync(RedisLockProvider a, RedisLockProvider b)
+    private async Task ExerciseOtherKindsAsync(RedisLockProvider a, RedisLockProvider b)
     {
         var reader = await a.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var dead = await b.ReadLock("catalog", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -182,21 +182,21 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var both = await b.AllOf(b.Semaphore("smtp", 2), b.Mutex("order:42")).AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
-    private static async Task EveryHandleAsync(RedisLockProvider a, RedisLockProvider b)
+    private static async Task ExerciseHandlesAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        foreach (var one in (IDistributedLock[])[a.Mutex("document:42"), a.ReadLock("catalog"), a.Semaphore("press", 2)])
+        foreach (var distributedLock in (IDistributedLock[])[a.Mutex("document:42"), a.ReadLock("catalog"), a.Semaphore("press", 2)])
         {
-            var handle = await (await one.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
+            var handle = await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
             var detached = b.Attach(handle);
             (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
             (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
-            (await b.Administration.ListAllAsync().ToArrayAsync()).ShouldContain(held => held.Name == one.Name);
-            (await b.Administration.ForceReleaseAsync(one.Name).WithPatience()).ShouldNotBeNull();
+            (await b.Administration.ListAllAsync().ToArrayAsync()).ShouldContain(held => held.Name == distributedLock.Name);
+            (await b.Administration.ForceReleaseAsync(distributedLock.Name).WithPatience()).ShouldNotBeNull();
         }
     }
 
     /// <summary>Uses a client that outlives the provider, so that the provider must unsubscribe.</summary>
-    private async Task OnTheApplicationsClientAsync()
+    private async Task ExerciseApplicationClientAsync()
     {
         using var client = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         await using var locks = new RedisLockProvider(client);
@@ -206,9 +206,9 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     /// <summary>Revokes the channel permission, which drops the subscriptions, and then restores it so that the next poll resubscribes.</summary>
-    private async Task DeafenAsync()
+    private async Task InterruptSubscriptionsAsync()
     {
-        await NothingOfOursWasRefusedAsync();
+        await ShouldHaveNoDeniedCommandsAsync();
         await Administrator.SendAsync("ACL", "SETUSER", "default", "resetchannels");
         await Eventually.BecomesTrueAsync(
             async () => (await Administrator.SendAsync("ACL", "LOG")).ToString().Contains("locks:wake:", StringComparison.Ordinal),
@@ -235,7 +235,7 @@ public sealed class PermissionTests : IAsyncLifetime
             "the lease was renewed");
     }
 
-    private async Task NothingOfOursWasRefusedAsync() => (await _redis.RefusedAsync("locks:")).ShouldBeEmpty();
+    private async Task ShouldHaveNoDeniedCommandsAsync() => (await _redis.RefusedAsync("locks:")).ShouldBeEmpty();
 
     private Task WaitersAsync(int count, Task waiting) => Eventually.BecomesTrueAsync(
         async () =>

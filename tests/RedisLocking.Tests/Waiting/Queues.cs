@@ -8,22 +8,22 @@ namespace RedisLocking.Tests.Waiting;
 internal static partial class Queues
 {
     /// <summary>Returns the lease IDs that are waiting for the lock, in queue order.</summary>
-    public static async Task<IReadOnlyList<string>> PlacesAsync(this RedisServer server, string lockKey) =>
+    public static async Task<IReadOnlyList<string>> QueueEntriesAsync(this RedisServer server, string lockKey) =>
         [.. (await server.CliAsync("ZRANGE", $"{lockKey}:queue", "0", "-1")).Texts.Select(id => id!)];
 
     /// <summary>Waits until the queue has the specified number of entries, and returns their lease IDs.</summary>
-    public static async Task<IReadOnlyList<string>> UntilQueuedAsync(this RedisServer server, string lockKey, int places = 1)
+    public static async Task<IReadOnlyList<string>> UntilQueuedAsync(this RedisServer server, string lockKey, int entries = 1)
     {
         IReadOnlyList<string> ids = [];
-        await Eventually.BecomesTrueAsync(async () => (ids = await server.PlacesAsync(lockKey)).Count == places, $"{places} processes wait for {lockKey}");
+        await Eventually.BecomesTrueAsync(async () => (ids = await server.QueueEntriesAsync(lockKey)).Count == entries, $"{entries} processes wait for {lockKey}");
         return ids;
     }
 
-    public static Task UntilHeardAsync(this RedisServer server, Peer peer) =>
-        Eventually.BecomesTrueAsync(async () => await server.IsHeardAsync(peer), "the process listens on its wake channel");
+    public static Task UntilSubscribedAsync(this RedisServer server, Peer peer) =>
+        Eventually.BecomesTrueAsync(async () => await server.IsSubscribedAsync(peer), "the process listens on its wake channel");
 
-    public static Task UntilUnheardAsync(this RedisServer server, Peer peer) =>
-        Eventually.BecomesTrueAsync(async () => !await server.IsHeardAsync(peer), "the process's wake channel has no subscriber");
+    public static Task UntilUnsubscribedAsync(this RedisServer server, Peer peer) =>
+        Eventually.BecomesTrueAsync(async () => !await server.IsSubscribedAsync(peer), "the process's wake channel has no subscriber");
 
     /// <summary>Waits until the lock's value is a lease ID of the specified process.</summary>
     public static Task UntilHeldByAsync(this RedisServer server, string lockKey, Peer peer) =>
@@ -32,14 +32,14 @@ internal static partial class Queues
             $"{lockKey} is held by the process {peer.Random}");
 
     /// <summary>Waits until the server has run one more script for any client.</summary>
-    public static async Task UntilAskedAsync(this RedisServer server)
+    public static async Task UntilScriptRunAsync(this RedisServer server)
     {
         var before = await server.ScriptsRunAsync();
-        await server.UntilAskedAsync(before);
+        await server.UntilScriptRunAsync(before);
     }
 
     /// <summary>Waits until the server has run more than the specified number of scripts.</summary>
-    public static async Task UntilAskedAsync(this RedisServer server, long before)
+    public static async Task UntilScriptRunAsync(this RedisServer server, long before)
     {
         await Eventually.BecomesTrueAsync(async () => await server.ScriptsRunAsync() > before, "one more script was run");
     }
@@ -47,12 +47,12 @@ internal static partial class Queues
     public static async Task<long> ScriptsRunAsync(this RedisServer server)
     {
         var statistics = (await server.CliAsync("INFO", "commandstats")).Text!;
-        return Calls().Matches(statistics).Sum(match => long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
+        return ScriptCallsRegex().Matches(statistics).Sum(match => long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
     }
 
-    public static async Task<bool> IsHeardAsync(this RedisServer server, Peer peer) =>
+    public static async Task<bool> IsSubscribedAsync(this RedisServer server, Peer peer) =>
         (await server.CliAsync("PUBSUB", "NUMSUB", peer.WakeChannel)).Items[1].Number > 0;
 
     [GeneratedRegex("cmdstat_(?:eval|evalsha|delex|delifeq):calls=([0-9]+)")]
-    private static partial Regex Calls();
+    private static partial Regex ScriptCallsRegex();
 }

@@ -30,8 +30,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [InlineData("write")]
     public async Task A_quiet_waiter_is_served_by_the_message(string kind)
     {
-        var held = await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        var held = await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
         await UntilQuietAsync(kind);
 
         await held.DisposeAsync();
@@ -44,18 +44,18 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [InlineData("mutex")]
     [InlineData("semaphore")]
     [InlineData("write")]
-    public async Task A_stopped_head_costs_a_quiet_waiter_only_its_claim(string kind)
+    public async Task Paused_first_waiter_delays_a_quiet_waiter_only_for_the_handoff_window(string kind)
     {
         await using var stopped = await Peer.OpenAsync(Server, time: new ManualTime());
-        var held = await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        _ = LockOf(stopped, kind).AcquireAsync(Long).AsTask();
+        var held = await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
+        _ = CreateLock(stopped, kind).AcquireAsync(Long).AsTask();
         await stopped.UntilJoinedAsync(kind: kind);
-        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
         await UntilQuietAsync(kind);
 
         stopped.Network.HoldReplies();
         await held.DisposeAsync();
-        await Task.Delay(WaitTimes.Claim);
+        await Task.Delay(WaitTimes.HandoffWindow);
 
         await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
@@ -65,13 +65,13 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [Theory]
     [InlineData("mutex")]
     [InlineData("write")]
-    public async Task A_quiet_waiter_asks_when_the_MinHold_of_a_released_lease_ends(string kind)
+    public async Task Quiet_waiter_polls_when_the_MinHold_of_a_released_lease_expires(string kind)
     {
         // This holder's clock is frozen, so the entire MinHold remains at the release.
         await using var holder = await Peer.OpenAsync(Server, time: new ManualTime());
         var options = new LeaseOptions { Ttl = Long, MinHold = TimeSpan.FromMilliseconds(200) };
         var held = await (kind == "mutex" ? holder.Locks.Mutex("order:42", options) : holder.Locks.WriteLock("order:42", options)).AcquireAsync(TimeSpan.Zero);
-        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
         await UntilQuietAsync(kind);
 
         await held.DisposeAsync();
@@ -84,20 +84,20 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [Theory]
     [InlineData("mutex")]
     [InlineData("write")]
-    public async Task A_quiet_waiter_that_moves_up_to_the_first_16_places_asks_within_a_claim(string kind)
+    public async Task Quiet_waiter_that_moves_into_the_first_16_positions_polls_within_a_handoff_window(string kind)
     {
-        await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
+        await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
         await using var leaver = await Peer.OpenAsync(Server, time: new ManualTime());
         using var leaving = new CancellationTokenSource();
-        _ = LockOf(leaver, kind).AcquireAsync(Long, leaving.Token).AsTask();
+        _ = CreateLock(leaver, kind).AcquireAsync(Long, leaving.Token).AsTask();
         await leaver.UntilJoinedAsync(kind: kind);
-        for (var place = 1; place < 16; place++)
-            await Server.CliAsync("ZADD", Key + ":queue", $"{place + 2}", $"v1/web/1/oaaaaaaaaaaa/{place}{(kind == "write" ? "w" : "")}");
-        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        for (var position = 1; position < 16; position++)
+            await Server.CliAsync("ZADD", Key + ":queue", $"{position + 2}", $"v1/web/1/oaaaaaaaaaaa/{position}{(kind == "write" ? "w" : "")}");
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
         await UntilQuietAsync(kind);
 
         await leaving.CancelAsync();
-        await Server.UntilQueuedAsync(Key, places: 16);
+        await Server.UntilQueuedAsync(Key, entries: 16);
         await Server.CliAsync("ZREMRANGEBYRANK", Key + ":queue", "0", "14");
         await Server.CliAsync("DEL", Key);
 
@@ -106,7 +106,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_new_waiter_asks_at_the_end_of_a_short_lease_and_not_an_interval_later()
+    public async Task New_waiter_polls_when_a_short_lease_expires_rather_than_an_interval_later()
     {
         await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1", "PX", "200");
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -121,7 +121,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_quiet_waiter_asks_when_the_lease_of_a_dead_holder_ends()
+    public async Task Quiet_waiter_polls_when_the_lease_of_a_dead_holder_expires()
     {
         await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1");
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -140,7 +140,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_caller_that_takes_the_lock_of_an_ended_session_hands_it_to_the_quiet_waiter(bool withAnother)
+    public async Task Caller_that_acquires_the_lock_of_an_expired_session_hands_it_off_to_the_quiet_waiter(bool withAnother)
     {
         await using var session = await _holder.Locks.OpenSessionAsync();
         await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -149,8 +149,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await Server.CliAsync("DEL", (await Server.KeysAsync("locks:session")).Single());
 
         await using var other = await Peer.OpenAsync(Server);
-        var one = other.Locks.Mutex("order:42");
-        await (await (withAnother ? other.Locks.AllOf(one, other.Locks.Mutex("order:43")) : one).AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+        var mutex = other.Locks.Mutex("order:42");
+        await (await (withAnother ? other.Locks.AllOf(mutex, other.Locks.Mutex("order:43")) : mutex).AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
         await using var lease = await waiting.WithPatience();
         lease.FencingToken.ShouldBeGreaterThan(orphan.FencingToken);
@@ -169,7 +169,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
             await UntilNextCallAsync();
 
         await killed.CutOffAsync();
-        await Server.UntilUnheardAsync(killed);
+        await Server.UntilUnsubscribedAsync(killed);
 
         await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(reading.FencingToken);
@@ -184,14 +184,14 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
 
         await Server.CliAsync("FLUSHALL");
         await Server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-        await Server.UntilHeardAsync(_quiet);
+        await Server.UntilSubscribedAsync(_quiet);
 
         await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
     }
 
     [Fact]
-    public async Task A_waiter_whose_messages_stop_without_an_error_asks_four_times_a_second_again()
+    public async Task Waiter_whose_messages_stop_silently_resumes_polling_four_times_per_second()
     {
         var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -207,7 +207,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_wait_that_ends_while_it_is_quiet_gets_a_lock_that_was_deleted()
+    public async Task Quiet_wait_that_expires_acquires_a_lock_that_was_deleted()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
@@ -220,7 +220,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task A_wait_that_ends_while_it_is_quiet_and_Redis_is_silent_is_no_conflict()
+    public async Task Quiet_wait_that_expires_while_Redis_is_unresponsive_throws_instead_of_reporting_a_conflict()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
@@ -257,7 +257,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         (_quiet.Network.ScriptCalls - before).ShouldBeLessThan(20);
     }
 
-    private static IDistributedLock LockOf(Peer peer, string kind) => kind switch
+    private static IDistributedLock CreateLock(Peer peer, string kind) => kind switch
     {
         "mutex" => peer.Locks.Mutex("order:42"),
         "semaphore" => peer.Locks.Semaphore("order:42", 1),
@@ -286,11 +286,11 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     /// <summary>Advances the clock until the waiter has sent a call and received its reply, and returns the elapsed time.</summary>
     private async Task<TimeSpan> UntilNextCallAsync()
     {
-        var began = _time.GetTimestamp();
+        var startedAt = _time.GetTimestamp();
         long before;
         do
         {
-            _time.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(30));
+            _time.GetElapsedTime(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(30));
             before = _quiet.Network.ScriptCalls;
             _time.Advance(Step);
 
@@ -301,7 +301,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
 
         // The Pub/Sub probe uses another connection. If it's delayed, the waiter just becomes quiet later.
         await Task.Delay(50);
-        return _time.GetElapsedTime(began);
+        return _time.GetElapsedTime(startedAt);
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ public sealed class SecondHandOffTests
     [Theory]
     [InlineData("mutex")]
     [InlineData("write")]
-    public async Task A_holder_that_is_handed_its_lock_again_has_lost_it(string kind)
+    public async Task Holder_that_receives_a_second_handoff_of_its_lock_has_lost_its_lease(string kind)
     {
         await using var server = await RedisServer.StartAsync();
         await using var other = await Peer.OpenAsync(server);

@@ -12,7 +12,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_head_that_is_stopped_costs_a_claim_and_waits_again_when_it_goes_on()
+    public async Task Paused_first_waiter_misses_its_handoff_window_and_rejoins_the_queue_when_it_resumes()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -22,13 +22,13 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await stopped.SendAsync("acquire order:42 300000 30000");
         await server.UntilQueuedAsync(Key);
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await server.UntilQueuedAsync(Key, places: 2);
+        await server.UntilQueuedAsync(Key, entries: 2);
 
         stopped.Pause();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         var lease = await next.WithPatience();
-        Print("served after", began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        Print("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         stopped.Resume();
         var line = stopped.NextLineAsync();
@@ -36,13 +36,13 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         line.IsCompleted.ShouldBeFalse();
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        TokenIn(await line).ShouldBeGreaterThan(lease.FencingToken);
+        ParseToken(await line).ShouldBeGreaterThan(lease.FencingToken);
         await stopped.SendAsync("release");
         (await stopped.NextLineAsync()).ShouldBe("released true");
     }
 
     [Fact]
-    public async Task A_candidate_that_is_stopped_when_the_leader_resigns_costs_a_claim()
+    public async Task Paused_candidate_delays_the_next_leader_only_for_the_handoff_window()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
@@ -52,48 +52,48 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await stopped.SendAsync("campaign order:42 b 30000");
         await server.UntilQueuedAsync(Key);
         var next = c.Locks.Election("order:42").CampaignAsync("c").AsTask();
-        await server.UntilQueuedAsync(Key, places: 2);
+        await server.UntilQueuedAsync(Key, entries: 2);
 
         stopped.Pause();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
         (await leader.ResignAsync().WithPatience()).ShouldBeTrue();
         var successor = await next.WithPatience();
-        Print("led after", began).ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        Print("led after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         stopped.Resume();
         await server.UntilQueuedAsync(Key);
         (await a.Locks.Election("order:42").GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("c");
         (await successor.ResignAsync().WithPatience()).ShouldBeTrue();
-        TokenIn(await stopped.NextLineAsync()).ShouldBeGreaterThan(successor.FencingToken);
+        ParseToken(await stopped.NextLineAsync()).ShouldBeGreaterThan(successor.FencingToken);
     }
 
     [Fact]
-    public async Task A_holder_that_is_killed_costs_its_TTL()
+    public async Task Killed_holder_blocks_the_lock_only_for_its_TTL()
     {
         await using var server = await RedisServer.StartAsync();
         await using var c = await Peer.OpenAsync(server);
         await using var killed = await WorkerProcess.StartAsync(server);
         await killed.SendAsync("acquire order:42 0 2000");
-        var token = TokenIn(await killed.NextLineAsync());
+        var token = ParseToken(await killed.NextLineAsync());
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await server.UntilQueuedAsync(Key);
 
         await killed.KillAsync();
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
 
         await using var lease = await next.WithPatience();
-        Print("served after", began).ShouldBeLessThan(TimeSpan.FromSeconds(2 + 5));
+        Print("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(2 + 5));
         lease.FencingToken.ShouldBeGreaterThan(token);
     }
 
     [Fact]
-    public async Task A_holder_that_is_stopped_past_its_TTL_knows_that_it_lost_when_it_goes_on()
+    public async Task Holder_that_is_paused_past_its_TTL_detects_the_loss_when_it_resumes()
     {
         await using var server = await RedisServer.StartAsync();
         await using var c = await Peer.OpenAsync(server);
         await using var stopped = await WorkerProcess.StartAsync(server);
         await stopped.SendAsync("acquire order:42 0 2000");
-        var token = TokenIn(await stopped.NextLineAsync());
+        var token = ParseToken(await stopped.NextLineAsync());
         stopped.Pause();
 
         await using var lease = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
@@ -107,13 +107,13 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task When_all_who_hold_and_wait_are_killed_nothing_is_left_in_Redis_within_a_minute()
+    public async Task Keys_expire_within_a_minute_when_all_holders_and_waiters_are_killed()
     {
         await using var server = await RedisServer.StartAsync();
         await using var holder = await WorkerProcess.StartAsync(server);
         await using var waiter = await WorkerProcess.StartAsync(server);
         await holder.SendAsync("acquire order:42 0 2000");
-        TokenIn(await holder.NextLineAsync()).ShouldBeGreaterThan(default);
+        ParseToken(await holder.NextLineAsync()).ShouldBeGreaterThan(default);
         await waiter.SendAsync("acquire order:42 300000 2000");
         await server.UntilQueuedAsync(Key);
 
@@ -123,16 +123,16 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
     }
 
-    private static FencingToken TokenIn(string line)
+    private static FencingToken ParseToken(string line)
     {
         line.ShouldStartWith("granted ");
         return FencingToken.Parse(line["granted ".Length..], null);
     }
 
-    private TimeSpan Print(string what, long since)
+    private TimeSpan Print(string label, long since)
     {
         var passed = TimeProvider.System.GetElapsedTime(since);
-        output.WriteLine($"{what} {passed.TotalMilliseconds:0} ms");
+        output.WriteLine($"{label} {passed.TotalMilliseconds:0} ms");
         return passed;
     }
 }

@@ -10,7 +10,7 @@ namespace RedisLocking.Tests.Waiting;
 /// waiting.
 /// </summary>
 [Tier.Redis]
-public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
+public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
     private const int Callers = 4;
 
@@ -26,7 +26,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
 
     [Theory]
     [MemberData(nameof(Turns), DisableDiscoveryEnumeration = true)]
-    public async Task A_turn_ends_with_its_callers_its_round_trips_or_its_limit(string kind, (double MaxTurn, double RoundTrip, double Work, int Served) turn)
+    public async Task Turn_ends_when_its_callers_are_served_or_its_round_trip_or_time_limit_is_reached(string kind, (double MaxTurn, double RoundTrip, double Work, int Served) turn)
     {
         await using var busy = await OpenAsync(turn.MaxTurn);
         var callers = await RequestWithRepliesHeldAsync(busy, kind);
@@ -35,25 +35,25 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         await DeliverGrantAsync(busy, callers[0], turn.RoundTrip);
         callers.Add(WaitAsync(busy, kind));
 
-        List<Hold> holds = [];
+        List<LockEntry> entries = [];
         foreach (var caller in callers)
         {
             await using var lease = (RedisLease)await caller;
-            holds.Add(lease.Hold);
+            entries.Add(lease.Entry);
 
             // The work takes longer than a round trip, so a confirmation that was sent at its start arrives before the release.
-            await Eventually.BecomesTrueAsync(() => !AreTokensExpected(lease.Hold), "the confirmation has arrived");
+            await Eventually.BecomesTrueAsync(() => !AreTokensExpected(lease.Entry), "the confirmation has arrived");
             Time.Advance(TimeSpan.FromMilliseconds(turn.Work));
         }
 
         await other;
-        holds.Count(hold => hold == holds[0]).ShouldBe(turn.Served);
+        entries.Count(entry => entry == entries[0]).ShouldBe(turn.Served);
     }
 
     [Theory]
     [InlineData("mutex")]
     [InlineData("semaphore")]
-    public async Task The_hold_is_confirmed_while_a_caller_works(string kind)
+    public async Task Lock_entry_is_confirmed_while_a_caller_works(string kind)
     {
         await using var busy = await OpenAsync(maxTurn: 25);
         var callers = await BeginTurnAsync(busy, kind, roundTrip: 3);
@@ -66,7 +66,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
-    public async Task The_call_beside_the_work_leaves_a_token_for_each_caller()
+    public async Task Concurrent_confirmation_reserves_a_token_for_each_caller()
     {
         await using var busy = await OpenAsync(maxTurn: 25);
         var holder = await WaitAsync(Elsewhere, "mutex");
@@ -80,9 +80,9 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         busy.Network.PassRequests();
 
         var lease = (RedisLease)await callers[0];
-        await Eventually.BecomesTrueAsync(() => lease.Hold.Tokens.First > lease.FencingToken.Value, "the call has replaced the tokens of the grant");
+        await Eventually.BecomesTrueAsync(() => lease.Entry.Tokens.First > lease.FencingToken.Value, "the call has replaced the tokens of the grant");
 
-        lease.Hold.Tokens.Left.ShouldBeGreaterThanOrEqualTo(callers.Count - 1);
+        lease.Entry.Tokens.Remaining.ShouldBeGreaterThanOrEqualTo(callers.Count - 1);
         foreach (var caller in callers)
             await UseAsync(caller);
     }
@@ -90,14 +90,14 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
     [Theory]
     [InlineData("mutex")]
     [InlineData("semaphore")]
-    public async Task A_lock_that_Redis_has_lost_does_not_pass_on_after_the_budget(string kind)
+    public async Task Lock_that_Redis_has_lost_is_not_passed_after_the_budget(string kind)
     {
         await using var busy = await OpenAsync(maxTurn: 25);
         var callers = await BeginTurnAsync(busy, kind, roundTrip: 1);
         var first = (RedisLease)await callers[0];
 
         // The clock is frozen, so only the other process's request makes the semaphore's queue entry detect the free lock.
-        await Server.UntilQueuedAsync(Key, places: kind == "mutex" ? 0 : 1);
+        await Server.UntilQueuedAsync(Key, entries: kind == "mutex" ? 0 : 1);
         await Server.CliAsync("DEL", Key);
         Time.Advance(new RedisLockOptions().LocalPassBudget);
 
@@ -107,13 +107,13 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         foreach (var caller in callers.Skip(1))
         {
             await using var lease = (RedisLease)await caller;
-            lease.Hold.ShouldNotBe(first.Hold);
+            lease.Entry.ShouldNotBe(first.Entry);
         }
 
         await other;
     }
 
-    private static bool AreTokensExpected(Hold hold) => hold.Owner is PermitCoordinator permit ? permit.AreTokensExpected : hold.Tokens.AreExpected;
+    private static bool AreTokensExpected(LockEntry entry) => entry.Owner is PermitCoordinator permit ? permit.HasPendingTokenRequest : entry.Tokens.HasPendingRequest;
 
     private Task<Peer> OpenAsync(double maxTurn) => Peer.OpenAsync(Server, Prefix, options => options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn), Time);
 

@@ -12,7 +12,7 @@ builder.Logging.ClearProviders();
 builder.WebHost.UseUrls("http://127.0.0.1:0");
 builder.Services.AddSingleton<IConnectionMultiplexer>(redis);
 builder.Services.AddSingleton<Gate>();
-builder.Services.AddSingleton<Presence>();
+builder.Services.AddSingleton<ConcurrencyDetector>();
 builder.Services.AddRedisLocking(options => options.OperationDeadline = TimeSpan.FromMinutes(1));
 builder.Services.AddLocking(locking => locking.AddPolicy("patient", new LockPolicy { Wait = TimeSpan.FromMinutes(1) }));
 
@@ -23,7 +23,7 @@ if (args is not [_, "unlocked"])
     app.UseLocking();
 app.MapPost("/gated/{id}", [Locked("gated:{id}")] (Gate gate) => gate.PassAsync());
 app.MapPost("/open-gate", (Gate gate) => gate.Open());
-app.MapPost("/in-turn/{id}", [Locked("in-turn:{id}", Policy = "patient")] (Presence presence) => presence.VisitAsync());
+app.MapPost("/in-turn/{id}", [Locked("in-turn:{id}", Policy = "patient")] (ConcurrencyDetector presence) => presence.CheckAsync());
 app.MapPost("/names", [Locked("name:{body:name|lower}")] (Named named) => Results.Ok(named));
 app.MapRazorPages();
 await app.StartAsync();

@@ -14,7 +14,7 @@ while (Console.ReadLine()?.Split(' ') is [var command, var port])
             server.Dispose();
         Console.WriteLine();
     }
-    catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+    catch (SocketException exception) when (exception.SocketErrorCode == SocketError.AddressAlreadyInUse)
     {
         Console.WriteLine("Address already in use");
     }

@@ -80,7 +80,7 @@ while (await Console.In.ReadLineAsync() is { } line)
     switch (line.Split(' '))
     {
         case ["acquire", var name, var wait, var ttl]:
-            worker.Acquire(Kinds.Of(locks, "mutex", name, Milliseconds(ttl)), Milliseconds(wait));
+            worker.Acquire(WorkerLocks.Create(locks, "mutex", name, Milliseconds(ttl)), Milliseconds(wait));
             break;
         case ["session", var ttl]:
             session = await locks.OpenSessionAsync(Milliseconds(ttl));
@@ -90,11 +90,11 @@ while (await Console.In.ReadLineAsync() is { } line)
             worker.Acquire(session!.Mutex(name), Milliseconds(wait));
             break;
         case ["acquire", var name, var wait, var ttl, var kind, .. var times]:
-            for (var left = times is [var several] ? Number(several) : 1; left > 0; left--)
-                worker.Acquire(Kinds.Of(locks, kind, name, Milliseconds(ttl)), Milliseconds(wait));
+            for (var left = times is [var count] ? Number(count) : 1; left > 0; left--)
+                worker.Acquire(WorkerLocks.Create(locks, kind, name, Milliseconds(ttl)), Milliseconds(wait));
             break;
         case ["loop", var what, var seed, var tasks, var length, var hold, var ttl]:
-            _ = new Loop(locks, worker.Write, Milliseconds(hold), Milliseconds(ttl)).RunAsync(what, Number(seed), Number(tasks), Milliseconds(length));
+            _ = new LockLoop(locks, worker.Write, Milliseconds(hold), Milliseconds(ttl)).RunAsync(what, Number(seed), Number(tasks), Milliseconds(length));
             break;
         case ["campaign", var name, var value, var ttl]:
             worker.Campaign(locks.Election(name, new LeaseOptions { Ttl = Milliseconds(ttl) }), value);
@@ -107,7 +107,7 @@ while (await Console.In.ReadLineAsync() is { } line)
             _ = candidate!.ResignAsync(FencingToken.Parse(token, CultureInfo.InvariantCulture));
             break;
         case ["register", var user, var how]:
-            worker.Write(await new Registration(args[1], worker.Lease, AfterTheLook).RunAsync(user, fenced: how == "fenced"));
+            worker.Write(await new Registration(args[1], worker.Lease, PauseAfterLeaseCheck).RunAsync(user, fenced: how == "fenced"));
             break;
         case ["release"]:
             await worker.ReleaseAsync();
@@ -120,7 +120,7 @@ while (await Console.In.ReadLineAsync() is { } line)
 }
 
 // Pause between the last lease check and the write, where a holder can't detect that it lost the lock.
-void AfterTheLook()
+void PauseAfterLeaseCheck()
 {
     worker.Write("looked");
     Console.In.ReadLine();

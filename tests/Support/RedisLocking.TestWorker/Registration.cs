@@ -3,11 +3,11 @@ using Npgsql;
 namespace RedisLocking.TestWorker;
 
 /// <summary>Registers a user and awards points in tables without unique constraints, so only the lock or the fence prevents duplicates.</summary>
-internal sealed class Registration(string database, ILockLease lease, Action afterTheLook)
+internal sealed class Registration(string database, ILockLease lease, Action afterLeaseCheck)
 {
     public async Task<string> RunAsync(string user, bool fenced)
     {
-        var held = new SlowLease(lease, afterTheLook);
+        var held = new SlowLease(lease, afterLeaseCheck);
         await using var connection = new NpgsqlConnection(database);
         await connection.OpenAsync();
         await using var transaction = await connection.BeginTransactionAsync();

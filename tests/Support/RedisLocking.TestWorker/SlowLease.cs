@@ -1,7 +1,7 @@
 namespace RedisLocking.TestWorker;
 
 /// <summary>Wraps a lease to simulate a holder that is delayed immediately after it checks the lease.</summary>
-internal sealed class SlowLease(ILockLease lease, Action afterTheLook) : ILockLease
+internal sealed class SlowLease(ILockLease lease, Action afterLeaseCheck) : ILockLease
 {
     public LockName Name => lease.Name;
 
@@ -14,7 +14,7 @@ internal sealed class SlowLease(ILockLease lease, Action afterTheLook) : ILockLe
     public void ThrowIfLost()
     {
         lease.ThrowIfLost();
-        afterTheLook();
+        afterLeaseCheck();
     }
 
     public ValueTask<bool> ReleaseAsync() => lease.ReleaseAsync();

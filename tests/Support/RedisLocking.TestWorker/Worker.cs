@@ -11,10 +11,10 @@ internal sealed class Worker(TextWriter output)
     public ILockLease Lease => _leases.TryPeek(out var lease) ? lease : throw new InvalidOperationException("Nothing is held.");
 
     /// <summary>Starts an acquisition in the background. The result is printed when it's available.</summary>
-    public void Acquire(IDistributedLock one, TimeSpan wait) => _ = TakeAsync(() => one.TryAcquireAsync(wait));
+    public void Acquire(IDistributedLock distributedLock, TimeSpan wait) => _ = AcquireAndReportAsync(() => distributedLock.TryAcquireAsync(wait));
 
     /// <summary>Starts a campaign for leadership in the background, without a timeout.</summary>
-    public void Campaign(IElection election, string value) => _ = TakeAsync(async () => await election.CampaignAsync(value));
+    public void Campaign(IElection election, string value) => _ = AcquireAndReportAsync(async () => await election.CampaignAsync(value));
 
     /// <summary>Releases all current leases.</summary>
     public async Task ReleaseAsync()
@@ -35,11 +35,11 @@ internal sealed class Worker(TextWriter output)
         }
     }
 
-    private async Task TakeAsync(Func<ValueTask<ILockLease?>> take)
+    private async Task AcquireAndReportAsync(Func<ValueTask<ILockLease?>> acquire)
     {
         try
         {
-            if (await take() is not { } lease)
+            if (await acquire() is not { } lease)
             {
                 Write("refused");
                 return;

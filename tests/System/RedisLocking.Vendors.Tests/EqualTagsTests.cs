@@ -6,7 +6,7 @@ namespace RedisLocking.Vendors.Tests;
 public sealed class EqualTagsTests(VendorServers servers) : FeatureChecks(servers, VendorProfile.EqualTags)
 {
     [Fact]
-    public async Task The_counter_of_a_lock_expires()
+    public async Task Per_lock_token_counter_expires()
     {
         var locks = OpenLocks(options => options.KeyPrefix = "counted");
         IDistributedLock[] kinds = [locks.Mutex("a"), locks.Semaphore("b", 2), locks.AllOf("c", "{d}")];
@@ -23,6 +23,6 @@ public sealed class EqualTagsTests(VendorServers servers) : FeatureChecks(server
     }
 
     [Fact]
-    public async Task A_store_without_a_partition_is_refused_with_the_remedy() =>
+    public async Task Store_without_a_partition_is_rejected_with_instructions() =>
         (await Should.ThrowAsync<ArgumentException>(() => OpenStore().PutAsync("order", 1).AsTask())).Message.ShouldContain("Set RedisStoreOptions.Partition");
 }

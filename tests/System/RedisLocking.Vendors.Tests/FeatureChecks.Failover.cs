@@ -9,13 +9,13 @@ public abstract partial class FeatureChecks
     private static readonly LockName[] OnEveryPrimary = ["b", "c", "a"];
 
     [Fact]
-    public async Task With_ReplicaAcks_a_lock_is_granted_only_while_its_replica_answers()
+    public async Task With_ReplicaAcks_a_lock_is_acquired_only_while_its_replica_responds()
     {
         await UseReplicasAsync();
-        var locks = OpenLocks(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, Generous));
+        var locks = OpenLocks(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, LongDeadline));
         if (profile == VendorProfile.ElastiCacheServerless)
         {
-            (await RefusalAsync(locks, "a")).ShouldContain("WAIT", Case.Sensitive);
+            (await GetUnavailableMessageAsync(locks, "a")).ShouldContain("WAIT", Case.Sensitive);
             return;
         }
 
@@ -23,13 +23,13 @@ public abstract partial class FeatureChecks
             await (await locks.Mutex(name).AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
         // A connecting client waits for all cluster nodes, so connect both clients of this provider before pausing a replica.
-        var hasty = OpenLocks(options => options.ReplicaAcks = 1);
-        await UntilGrantedAsync(hasty, "0 of 1 replicas");
+        var shortTimeoutLocks = OpenLocks(options => options.ReplicaAcks = 1);
+        await WaitUntilAcquiredAsync(shortTimeoutLocks, "0 of 1 replicas");
         var replica = _vendor.Replicas[^1];
         replica.Pause();
         try
         {
-            (await RefusalAsync(hasty, OnEveryPrimary[^1])).ShouldContain("0 of 1 replicas");
+            (await GetUnavailableMessageAsync(shortTimeoutLocks, OnEveryPrimary[^1])).ShouldContain("0 of 1 replicas");
         }
         finally
         {
@@ -38,23 +38,23 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task With_RestartHoldOff_an_unknown_server_grants_only_after_the_time()
+    public async Task With_RestartHoldOff_an_unknown_server_grants_locks_only_after_the_hold_off()
     {
         var locks = OpenLocks(options => options.Ttl = (options.RestartHoldOff = TimeSpan.FromSeconds(2)).Value);
         if (profile == VendorProfile.EqualTags)
         {
-            (await RefusalAsync(locks, "first")).ShouldContain("RestartHoldOff needs");
+            (await GetUnavailableMessageAsync(locks, "first")).ShouldContain("RestartHoldOff needs");
             (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync())).Message.ShouldContain("RestartHoldOff needs");
             return;
         }
 
-        (await RefusalAsync(locks, "first")).ShouldContain("grants nothing for another");
+        (await GetUnavailableMessageAsync(locks, "first")).ShouldContain("grants nothing for another");
 
-        await UntilGrantedAsync(locks, "grants nothing for another");
+        await WaitUntilAcquiredAsync(locks, "grants nothing for another");
     }
 
     [Fact]
-    public async Task Tokens_and_versions_rise_over_a_restart_without_data()
+    public async Task Tokens_and_versions_increase_across_a_restart_without_data()
     {
         var before = await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero);
         var entry = await OpenStoreFor("order").PutAsync("order", 1);
@@ -67,7 +67,7 @@ public abstract partial class FeatureChecks
 
     private protected async Task CheckInitializationAndPromotionAsync()
     {
-        static void HoldOff(RedisLockOptions options) => options.RestartHoldOff = Long;
+        static void HoldOff(RedisLockOptions options) => options.RestartHoldOff = LongDuration;
         await UseReplicasAsync();
         var locks = OpenLocks(HoldOff);
         await locks.InitializeAsync();
@@ -79,23 +79,23 @@ public abstract partial class FeatureChecks
         foreach (var provider in (RedisLockProvider[])[locks, OpenLocks(HoldOff)])
         {
             foreach (var name in OnEveryPrimary)
-                (await RefusalAsync(provider, name)).ShouldMatch("grants nothing for another");
+                (await GetUnavailableMessageAsync(provider, name)).ShouldMatch("grants nothing for another");
         }
     }
 
-    private async Task UseReplicasAsync() => _vendor = await servers.StartedAsync(profile, withReplicas: true);
+    private async Task UseReplicasAsync() => _vendor = await servers.GetAsync(profile, withReplicas: true);
 
-    private static async Task<string> RefusalAsync(RedisLockProvider locks, LockName name) =>
+    private static async Task<string> GetUnavailableMessageAsync(RedisLockProvider locks, LockName name) =>
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithPatience())).Message;
 
-    private static Task UntilGrantedAsync(RedisLockProvider locks, string allowedRefusal) => Eventually.BecomesTrueAsync(
+    private static Task WaitUntilAcquiredAsync(RedisLockProvider locks, string expectedError) => Eventually.BecomesTrueAsync(
         async () =>
         {
             try
             {
-                return await (await locks.Mutex("first").AcquireAsync(Generous)).ReleaseAsync();
+                return await (await locks.Mutex("first").AcquireAsync(LongDeadline)).ReleaseAsync();
             }
-            catch (LockUnavailableException refusal) when (refusal.Message.Contains(allowedRefusal, StringComparison.Ordinal))
+            catch (LockUnavailableException exception) when (exception.Message.Contains(expectedError, StringComparison.Ordinal))
             {
                 await Task.Delay(100);
                 return false;

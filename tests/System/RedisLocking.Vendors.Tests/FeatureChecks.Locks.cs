@@ -5,7 +5,7 @@ namespace RedisLocking.Vendors.Tests;
 public abstract partial class FeatureChecks
 {
     [Fact]
-    public async Task A_mutex_has_one_holder_and_rising_tokens()
+    public async Task Mutex_is_exclusive_and_has_increasing_tokens()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -23,7 +23,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_release_hands_the_lock_to_the_waiter_of_another_process()
+    public async Task Release_hands_the_lock_to_a_waiter_of_another_provider()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -46,14 +46,14 @@ public abstract partial class FeatureChecks
 
         await Task.WhenAll(leases.Select(async lease =>
         {
-            var least = TimeSpan.MaxValue;
+            var minRemaining = TimeSpan.MaxValue;
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
                     await Task.Delay(250);
-                    var left = (await locks.Administration.FindAsync(lease.Name)).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull();
-                    least = left < least ? left : least;
-                    return left > least + TimeSpan.FromMilliseconds(500);
+                    var remaining = (await locks.Administration.FindAsync(lease.Name)).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull();
+                    minRemaining = remaining < minRemaining ? remaining : minRemaining;
+                    return remaining > minRemaining + TimeSpan.FromMilliseconds(500);
                 },
                 $"'{lease.Name}' was renewed");
             lease.ThrowIfLost();
@@ -76,11 +76,11 @@ public abstract partial class FeatureChecks
         writer.FencingToken.ShouldBeGreaterThan(second.FencingToken);
         (await locks.ReadLock("catalog").TryAcquireAsync()).ShouldBeNull();
         var reader = await writer.DowngradeAsync();
-        (await (await reader.UpgradeAsync(Generous)).ReleaseAsync()).ShouldBeTrue();
+        (await (await reader.UpgradeAsync(LongDeadline)).ReleaseAsync()).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_semaphore_has_as_many_holders_as_permits()
+    public async Task Semaphore_admits_as_many_holders_as_permits()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -94,7 +94,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task AllOf_takes_all_locks_or_none()
+    public async Task AllOf_acquires_all_locks_or_none()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -103,11 +103,11 @@ public abstract partial class FeatureChecks
         (await others.AllOf("0", "c").TryAcquireAsync()).ShouldBeNull();
         (await all.ReleaseAsync()).ShouldBeTrue();
 
-        (await locks.AllOf("0", "a", "b", "c").AcquireAsync(Generous)).Parts.Count.ShouldBe(4);
+        (await locks.AllOf("0", "a", "b", "c").AcquireAsync(LongDeadline)).Parts.Count.ShouldBe(4);
     }
 
     [Fact]
-    public async Task A_detached_lease_is_renewed_and_released_by_another_process()
+    public async Task Detached_lease_can_be_renewed_and_released_by_another_provider()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -124,7 +124,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task An_observer_sees_the_leaders_of_an_election()
+    public async Task Observer_receives_the_leader_changes_of_an_election()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -141,7 +141,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_guarded_transaction_is_executed_only_while_the_lock_is_held()
+    public async Task Guarded_transaction_runs_only_while_the_lock_is_held()
     {
         var locks = OpenLocks();
         var database = (await OpenClientAsync()).GetDatabase();

@@ -5,7 +5,7 @@ namespace RedisLocking.Vendors.Tests;
 public abstract partial class FeatureChecks
 {
     [Fact]
-    public async Task A_free_mutex_is_released_by_the_servers_own_command_if_it_has_one()
+    public async Task Uncontended_mutex_is_released_with_the_native_command_if_available()
     {
         const int Releases = 10;
         var locks = OpenLocks();
@@ -27,7 +27,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_process_is_not_refused_because_of_its_own_release_in_the_background()
+    public async Task Background_release_does_not_block_the_next_acquisition_by_the_same_provider()
     {
         var locks = OpenLocks(options => options.ReleaseInBackground = true);
         IDistributedLock[] kinds = [locks.Mutex("a"), locks.Semaphore("a", 1), locks.ReadLock("a"), locks.WriteLock("a"), locks.AllOf("a", "b")];
@@ -40,11 +40,11 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_released_lock_stays_taken_for_its_MinHold()
+    public async Task Released_lock_remains_unavailable_for_its_MinHold()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
-        var options = new LeaseOptions { MinHold = Long };
+        var options = new LeaseOptions { MinHold = LongDuration };
 
         foreach (var kind in new[] { locks.Mutex("a", options), locks.Semaphore("b", 1, options) })
         {
@@ -54,7 +54,7 @@ public abstract partial class FeatureChecks
             (await detached.ReleaseAsync()).ShouldBeTrue();
 
             (await others.Administration.FindAsync(kind.Name))
-                .ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(Long / 2);
+                .ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(LongDuration / 2);
             await others.Administration.ForceReleaseAsync(kind.Name);
             await (await waiting.WithPatience()).DisposeAsync();
             (await kind.TryAcquireAsync()).ShouldBeNull();

@@ -7,7 +7,7 @@ public abstract partial class FeatureChecks
     private static readonly LockName[] Devices = [.. Enumerable.Range(0, 8).Select(number => new LockName($"device:{number}"))];
 
     [Fact]
-    public async Task A_session_holds_its_locks_until_it_is_closed()
+    public async Task Session_holds_its_locks_until_it_is_closed()
     {
         var locks = OpenLocks();
         var others = OpenLocks();
@@ -23,10 +23,10 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task The_locks_of_a_crashed_session_become_free()
+    public async Task Locks_of_a_crashed_session_become_available()
     {
         var client = await OpenClientAsync();
-        var crashing = Keep(new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix, OperationDeadline = Generous }));
+        var crashing = DisposeAfterTest(new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix, OperationDeadline = LongDeadline }));
         await (await crashing.AllOf(Devices).AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
         var session = await crashing.OpenSessionAsync(TimeSpan.FromSeconds(3));
         var leases = await Task.WhenAll(Devices.Select(device => session.Mutex(device).AcquireAsync(TimeSpan.Zero).AsTask()));
@@ -36,7 +36,7 @@ public abstract partial class FeatureChecks
 
         var others = OpenLocks();
         foreach (var lease in leases)
-            (await others.Mutex(lease.Name).AcquireAsync(Generous)).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+            (await others.Mutex(lease.Name).AcquireAsync(LongDeadline)).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
         await session.Lost.CancelledAsync();
     }
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Vendors.Tests;
 public abstract partial class FeatureChecks
 {
     [Fact]
-    public async Task A_value_is_written_only_at_its_version()
+    public async Task Value_is_written_only_if_its_version_matches()
     {
         var store = OpenStoreFor("orders");
         var other = OpenStoreFor("orders");
@@ -24,7 +24,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_transaction_changes_several_values_while_a_lock_is_held()
+    public async Task Transaction_changes_multiple_values_while_a_lock_is_held()
     {
         var store = OpenStoreFor("bank");
         var lease = await OpenLocks().Mutex("bank").AcquireAsync(TimeSpan.Zero);
@@ -41,7 +41,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_listing_finds_all_values()
+    public async Task Listing_finds_all_values()
     {
         var store = OpenStoreFor("shop");
         string[] keys = [.. Enumerable.Range(10, 60).Select(number => $"{{shop}}:{number}")];
@@ -54,13 +54,13 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_value_ends_with_its_time_its_lease_or_its_session()
+    public async Task Value_expires_with_its_TTL_or_lease_or_session()
     {
         var store = OpenStoreFor("node");
         var locks = OpenLocks();
         var lease = await locks.Mutex("node").AcquireAsync(TimeSpan.Zero);
         var session = await locks.OpenSessionAsync();
-        await store.PutAsync("{node}:long", 1, Lifetime.Of(Long));
+        await store.PutAsync("{node}:long", 1, Lifetime.Of(LongDuration));
         await store.PutAsync("{node}:lease", 1, Lifetime.Of(lease));
         if (profile == VendorProfile.EqualTags)
         {
@@ -84,11 +84,11 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task The_history_has_earlier_values_and_a_watch_sees_later_ones()
+    public async Task History_returns_previous_values_and_a_watch_receives_new_values()
     {
         var store = OpenStore(partition: "settings");
         var other = OpenStore(partition: "settings");
-        await store.History.EnableAsync(new HistoryLimits { MaxAge = Long });
+        await store.History.EnableAsync(new HistoryLimits { MaxAge = LongDuration });
         var first = await store.PutAsync("limit", 1);
         await store.PutAsync("limit", 2);
 
@@ -102,7 +102,7 @@ public abstract partial class FeatureChecks
     }
 
     [Fact]
-    public async Task A_sequence_gives_each_number_once()
+    public async Task Sequence_issues_each_number_once()
     {
         var invoices = OpenStore().Sequence("invoice");
         var others = OpenStore().Sequence("invoice");

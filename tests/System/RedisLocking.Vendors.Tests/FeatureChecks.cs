@@ -8,8 +8,8 @@ namespace RedisLocking.Vendors.Tests;
 public abstract partial class FeatureChecks(VendorServers servers, VendorProfile profile) : IClassFixture<VendorServers>, IAsyncLifetime
 {
     // On a busy machine, the first connection can take much longer than the default deadline.
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = $"t{Guid.NewGuid():N}";
     private readonly Stack<IDisposable> _opened = [];
@@ -19,7 +19,7 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
 
     private protected RedisServer FirstPrimary => _vendor.Primaries[0];
 
-    public async ValueTask InitializeAsync() => _vendor = await servers.StartedAsync(profile, withReplicas: false);
+    public async ValueTask InitializeAsync() => _vendor = await servers.GetAsync(profile, withReplicas: false);
 
     public ValueTask DisposeAsync()
     {
@@ -32,18 +32,18 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     /// <summary>Opens a provider that simulates a separate process.</summary>
     private protected RedisLockProvider OpenLocks(Action<RedisLockOptions>? configure = null)
     {
-        var options = new RedisLockOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = _prefix, OperationDeadline = Generous };
+        var options = new RedisLockOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = _prefix, OperationDeadline = LongDeadline };
         configure?.Invoke(options);
-        return Keep(new RedisLockProvider(options));
+        return DisposeAfterTest(new RedisLockProvider(options));
     }
 
     private protected RedisVersionedStore OpenStore(string? partition = null) =>
-        Keep(new RedisVersionedStore(new RedisStoreOptions
+        DisposeAfterTest(new RedisVersionedStore(new RedisStoreOptions
         {
             ConnectionString = _vendor.ConnectionString,
             KeyPrefix = $"{_prefix}-store",
             Partition = partition,
-            OperationDeadline = Generous,
+            OperationDeadline = LongDeadline,
         }));
 
     /// <summary>Opens a store for the entries of one group. It uses a partition only if the server requires one.</summary>
@@ -55,10 +55,10 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     private async Task<ConnectionMultiplexer> OpenClientAsync()
     {
         var protocol = profile.Topology == VendorTopology.OneServer ? "resp2" : "resp3";
-        return Keep(await ConnectionMultiplexer.ConnectAsync($"{_vendor.ConnectionString},protocol={protocol},connectTimeout=30000,asyncTimeout=30000"));
+        return DisposeAfterTest(await ConnectionMultiplexer.ConnectAsync($"{_vendor.ConnectionString},protocol={protocol},connectTimeout=30000,asyncTimeout=30000"));
     }
 
-    private T Keep<T>(T opened)
+    private T DisposeAfterTest<T>(T opened)
         where T : IDisposable
     {
         _opened.Push(opened);
@@ -66,11 +66,11 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     }
 
     /// <summary>Starts waiting for a held lock, and returns the pending acquisition after it's queued in Redis.</summary>
-    private static async Task<Task<ILockLease>> QueueAsync(RedisLockProvider locks, IDistributedLock taken)
+    private static async Task<Task<ILockLease>> QueueAsync(RedisLockProvider locks, IDistributedLock heldLock)
     {
-        var wait = OutsideOfTheFlow.RunAsync(() => taken.AcquireAsync(Long).AsTask());
+        var wait = OutsideOfTheFlow.RunAsync(() => heldLock.AcquireAsync(LongDuration).AsTask());
         await Eventually.BecomesTrueAsync(
-            async () => wait.IsCompleted || await locks.Administration.FindAsync(taken.Name) is { Waiters: 1 },
+            async () => wait.IsCompleted || await locks.Administration.FindAsync(heldLock.Name) is { Waiters: 1 },
             "the waiter is in the queue");
         if (wait.IsCompleted)
             Assert.Fail($"The lock '{(await wait).Name}' was granted although it is held.");

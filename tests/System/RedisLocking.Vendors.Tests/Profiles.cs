@@ -5,7 +5,7 @@ namespace RedisLocking.Vendors.Tests;
 public abstract class ChecksWithoutSlots(VendorServers servers, VendorProfile profile) : FeatureChecks(servers, profile)
 {
     [Fact]
-    public Task With_RestartHoldOff_a_new_server_grants_at_once_and_a_promoted_one_does_not() => CheckInitializationAndPromotionAsync();
+    public Task With_RestartHoldOff_a_new_server_grants_locks_immediately_and_a_promoted_server_does_not() => CheckInitializationAndPromotionAsync();
 }
 
 public abstract class ChecksWithSlots(VendorServers servers, VendorProfile profile) : FeatureChecks(servers, profile)
@@ -13,7 +13,7 @@ public abstract class ChecksWithSlots(VendorServers servers, VendorProfile profi
     // This test makes calls for each of the 16,384 slots, and takes longer than all other checks combined.
     [Fact]
     [Tier.Campaign]
-    public Task With_RestartHoldOff_a_new_server_grants_at_once_and_a_promoted_one_does_not() => CheckInitializationAndPromotionAsync();
+    public Task With_RestartHoldOff_a_new_server_grants_locks_immediately_and_a_promoted_server_does_not() => CheckInitializationAndPromotionAsync();
 }
 
 public sealed class StandaloneTests(VendorServers servers) : ChecksWithoutSlots(servers, VendorProfile.Standalone);

@@ -10,7 +10,7 @@ public sealed class QuorumChecks
 
     [Theory]
     [MemberData(nameof(Profiles))]
-    public async Task A_quorum_has_one_holder_also_after_a_majority_has_restarted(string profileName)
+    public async Task Quorum_lock_remains_exclusive_after_a_majority_restarts(string profileName)
     {
         var profile = VendorProfile.All.Single(profile => profile.Name == profileName);
         await using var first = await VendorRedis.StartAsync(profile);

@@ -10,7 +10,7 @@ public sealed class VendorServers : IAsyncDisposable
 {
     private readonly Dictionary<bool, Task<VendorRedis>> _started = [];
 
-    public Task<VendorRedis> StartedAsync(VendorProfile profile, bool withReplicas) =>
+    public Task<VendorRedis> GetAsync(VendorProfile profile, bool withReplicas) =>
         _started.TryGetValue(withReplicas, out var started) ? started : _started[withReplicas] = VendorRedis.StartAsync(profile, withReplicas);
 
     public async ValueTask DisposeAsync()

@@ -12,7 +12,7 @@ public sealed class GroupSnapshot
     {
         Version = version;
         _options = options;
-        _members = members.Zip(entries).ToDictionary(one => one.First, one => one.Second, StringComparer.Ordinal);
+        _members = members.Zip(entries).ToDictionary(pair => pair.First, pair => pair.Second, StringComparer.Ordinal);
     }
 
     /// <summary>Gets the version of the group, or 0 if it has no members.</summary>

@@ -17,7 +17,7 @@ public static class VersionGroupExtensions
     public static VersionGroup Group(this IVersionedStore store, string name)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return new VersionGroup(store, VersionGroup.CheckedName(name));
+        return new VersionGroup(store, VersionGroup.ValidateName(name));
     }
 }
 
@@ -40,7 +40,7 @@ public sealed class VersionGroup
     public string Name { get; }
 
     /// <summary>Returns the key of a member, in the format <c>{name}:member</c>.</summary>
-    public string Key(string member) => EntryKey.Checked($"{{{Name}}}:{EntryKey.Checked(member, "member", nameof(member))}");
+    public string Key(string member) => EntryKey.Validate($"{{{Name}}}:{EntryKey.Validate(member, "member", nameof(member))}");
 
     /// <summary>Atomically reads members and the version of the group.</summary>
     /// <param name="members">The member names, as passed to <see cref="Key"/>.</param>
@@ -77,16 +77,16 @@ public sealed class VersionGroup
     {
         ArgumentNullException.ThrowIfNull(changes);
         var expected = Expected.Version(expectedVersion);
-        if (changes.FirstOrDefault(change => EntryNames.GroupOf(change.Key) != Name) is { } other)
+        if (changes.FirstOrDefault(change => EntryNames.FindGroup(change.Key) != Name) is { } nonMember)
         {
             throw new ArgumentException(
-                $"'{Printable.Text(other.Key)}' is not a member of the group '{Printable.Text(Name)}'. "
+                $"'{Printable.Text(nonMember.Key)}' is not a member of the group '{Printable.Text(Name)}'. "
                 + $"The key of a member must start with '{{{Printable.Text(Name)}}}'.",
                 nameof(changes));
         }
 
-        var prepared = changes.Select(change => change.Make(_store.SerializerOptions)).ToList();
-        var entryComparisons = changes.Zip(prepared, (change, item) => item.Expected.On(change.Key)).OfType<Comparison>();
+        var prepared = changes.Select(change => change.Prepare(_store.SerializerOptions)).ToList();
+        var entryComparisons = changes.Zip(prepared, (change, item) => item.Expected.ToComparison(change.Key)).OfType<Comparison>();
         var request = new TransactionRequest(
             [Compare.Group(Name).Equal(expectedVersion), .. entryComparisons],
             [.. prepared.Select(item => item.Operation), Operation.GetGroup(Name)],
@@ -106,13 +106,13 @@ public sealed class VersionGroup
         if (group.GroupVersion == expectedVersion)
             throw new VersionConflictException([.. entryConflicts]);
 
-        var groupConflict = new VersionConflict(Name, expected, Current(group.GroupVersion)) { IsGroup = true, ChangedMember = group.ChangedMember };
+        var groupConflict = new VersionConflict(Name, expected, CreateGroupEntry(group.GroupVersion)) { IsGroup = true, ChangedMember = group.ChangedMember };
         throw new VersionConflictException([groupConflict, .. entryConflicts]);
     }
 
-    internal static string CheckedName(string name)
+    internal static string ValidateName(string name)
     {
-        EntryKey.Checked(name, "group name", nameof(name));
+        EntryKey.Validate(name, "group name", nameof(name));
         return name.AsSpan().IndexOfAny('{', '}') < 0
             ? name
             : throw new ArgumentException(
@@ -121,5 +121,5 @@ public sealed class VersionGroup
     }
 
     // A group has only a version, so the entry has no value.
-    private StoredEntry? Current(long version) => version == 0 ? null : new StoredEntry(Name, default, version, 0, version);
+    private StoredEntry? CreateGroupEntry(long version) => version == 0 ? null : new StoredEntry(Name, default, version, 0, version);
 }

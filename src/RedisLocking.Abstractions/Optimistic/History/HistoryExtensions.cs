@@ -40,7 +40,7 @@ public static class HistoryExtensions
     /// <inheritdoc cref="GetAllAsOfAsync{T}(IVersionedStore, IReadOnlyList{string}, long, CancellationToken)"/>
     public static ValueTask<IReadOnlyList<Entry<T>?>> GetAllAsOfAsync<T>(
         this IVersionedStore store, IReadOnlyList<string> keys, DateTimeOffset time, CancellationToken cancellationToken = default) =>
-        ReadAsOfAsync<T>(store, keys, RevisionAt(time), isTime: true, cancellationToken);
+        ReadAsOfAsync<T>(store, keys, ToRevision(time), isTime: true, cancellationToken);
 
     /// <summary>Lists the changes between two revisions, in the order in which they were made.</summary>
     /// <param name="store">The store.</param>
@@ -81,8 +81,8 @@ public static class HistoryExtensions
         ChangePage page;
         do
         {
-            var reading = store.History is IRangeHistory ranges
-                ? ranges.ReadRangeChangesAsync(range, position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken)
+            var reading = store.History is IRangeHistory rangeHistory
+                ? rangeHistory.ReadRangeChangesAsync(range, position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken)
                 : store.History.ReadChangesAsync(position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken);
             page = await reading.ConfigureAwait(false);
             if (page.Position is { } pageEnd)
@@ -137,8 +137,8 @@ public static class HistoryExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(range);
-        var pages = store.History is IRangeHistory ranges
-            ? ranges.WatchRangeAsync(range, after, cancellationToken)
+        var pages = store.History is IRangeHistory rangeHistory
+            ? rangeHistory.WatchRangeAsync(range, after, cancellationToken)
             : store.History.WatchAsync(after, cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
@@ -153,13 +153,13 @@ public static class HistoryExtensions
         {
             return new(change.Key, change.Position, change.Entry is null ? null : JsonValues.Read<T>(change.Entry, store.SerializerOptions));
         }
-        catch (JsonException unreadable)
+        catch (JsonException exception)
         {
-            throw new UnreadableChangeException(change, unreadable);
+            throw new UnreadableChangeException(change, exception);
         }
     }
 
-    private static long RevisionAt(DateTimeOffset time) =>
+    private static long ToRevision(DateTimeOffset time) =>
         Math.Clamp((time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, 0, StoreLimits.MaxNumber);
 
     private static async ValueTask<IReadOnlyList<Entry<T>?>> ReadAsOfAsync<T>(
@@ -171,7 +171,7 @@ public static class HistoryExtensions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(revision, StoreLimits.MaxNumber);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(keys.Count, StoreLimits.MaxOperations, nameof(keys));
         foreach (var key in keys)
-            EntryKey.Checked(key, parameter: nameof(keys));
+            EntryKey.Validate(key, paramName: nameof(keys));
         if (keys.Count == 0)
             return [];
         var reading = isTime ? store.History.ReadAtTimeAsync(keys, revision, cancellationToken) : store.History.ReadAsync(keys, revision, cancellationToken);

@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 public sealed record HistoryLimits
 {
-    private static readonly TimeSpan LongestAge = TimeSpan.FromDays(3650);
+    private static readonly TimeSpan MaxAllowedAge = TimeSpan.FromDays(3650);
 
     /// <summary>Gets the time for which previous states are retained, from 1 s to 3,650 days.</summary>
     /// <value>Default: null, no limit.</value>
@@ -14,7 +14,7 @@ public sealed record HistoryLimits
     public TimeSpan? MaxAge
     {
         get;
-        init => field = value is null || (value >= TimeSpan.FromSeconds(1) && value <= LongestAge)
+        init => field = value is null || (value >= TimeSpan.FromSeconds(1) && value <= MaxAllowedAge)
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, $"{nameof(MaxAge)} must be between 1 s and 3,650 days, or null.");
     }
@@ -28,7 +28,7 @@ public sealed record HistoryLimits
     public TimeSpan? MaxAgeOfDeleted
     {
         get;
-        init => field = value is null || (value >= TimeSpan.FromMinutes(1) && value <= LongestAge)
+        init => field = value is null || (value >= TimeSpan.FromMinutes(1) && value <= MaxAllowedAge)
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, $"{nameof(MaxAgeOfDeleted)} must be between 1 min and 3,650 days, or null.");
     }

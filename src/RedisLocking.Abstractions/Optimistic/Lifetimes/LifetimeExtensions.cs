@@ -29,7 +29,7 @@ public static class LifetimeExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(lifetime);
-        var put = Operation.Put(key, JsonValues.Write(EntryKey.Checked(key), value, store.SerializerOptions), expectedVersion: null, lifetime);
+        var put = Operation.Put(key, JsonValues.Write(EntryKey.Validate(key), value, store.SerializerOptions), expectedVersion: null, lifetime);
         var reply = await VersionedStoreExtensions.ChangeAsync(store, put, expected, cancellationToken).ConfigureAwait(false);
         return JsonValues.ToEntry(reply.Entry!, value, store.SerializerOptions);
     }

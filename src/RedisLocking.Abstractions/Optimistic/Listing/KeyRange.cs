@@ -28,25 +28,25 @@ public sealed class KeyRange
 
     /// <summary>Returns a range that contains only the entry with the specified key.</summary>
     /// <exception cref="ArgumentException">The key is empty or too long, or contains an unpaired surrogate.</exception>
-    public static KeyRange Key(string key) => new(EntryKey.Checked(key), null, isSingle: true);
+    public static KeyRange Key(string key) => new(EntryKey.Validate(key), null, isSingle: true);
 
     /// <summary>Returns a range that contains the entries whose keys start with the specified prefix.</summary>
     /// <exception cref="ArgumentException">
     /// The prefix is empty or isn't a valid start of a key. To select all entries, use <see cref="All"/>.
     /// </exception>
-    public static KeyRange Prefix(string prefix) => new(EntryKey.Checked(prefix, "prefix", nameof(prefix)), null);
+    public static KeyRange Prefix(string prefix) => new(EntryKey.Validate(prefix, "prefix", nameof(prefix)), null);
 
     /// <summary>Returns a range that contains the members of a <see cref="VersionGroup"/>.</summary>
     /// <exception cref="ArgumentException">The name isn't a valid group name.</exception>
     [SuppressMessage("Naming", "CA1716", Justification = "Group is the usual word.")]
-    public static KeyRange Group(string name) => new(null, VersionGroup.CheckedName(name));
+    public static KeyRange Group(string name) => new(null, VersionGroup.ValidateName(name));
 
     /// <summary>Determines whether an entry with this key belongs to the range.</summary>
     public bool Contains(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         if (KeyPrefix is null)
-            return EntryNames.GroupOf(key) == GroupName;
+            return EntryNames.FindGroup(key) == GroupName;
         return IsSingle ? key == KeyPrefix : key.StartsWith(KeyPrefix, StringComparison.Ordinal);
     }
 

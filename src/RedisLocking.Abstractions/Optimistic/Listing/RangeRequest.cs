@@ -15,7 +15,7 @@ public sealed class RangeRequest
         ArgumentNullException.ThrowIfNull(range);
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, StoreLimits.MaxOperations);
-        if (after is not null && !range.Contains(EntryKey.Checked(after, "key", nameof(after))))
+        if (after is not null && !range.Contains(EntryKey.Validate(after, "key", nameof(after))))
         {
             throw new ArgumentException(
                 $"'{Printable.Text(after, 64)}' does not belong to {range}. Pass the {nameof(EntryPage<int>.Next)} of a page of the same range.",

@@ -90,23 +90,23 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
     {
         while (true)
         {
-            TaskCompletionSource<bool>? mine = null;
+            TaskCompletionSource<bool>? ownFetch = null;
             Task<bool> fetch;
             int epoch;
             lock (_gate)
             {
-                var left = _block.Count - _taken;
-                if (count <= left)
+                var remaining = _block.Count - _taken;
+                if (count <= remaining)
                     return Take(count);
-                if (left > 0)
+                if (remaining > 0)
                     break;
                 if (_fetch is null)
-                    _fetch = mine = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                    _fetch = ownFetch = new(TaskCreationOptions.RunContinuationsAsynchronously);
                 fetch = _fetch.Task;
                 epoch = _epoch;
             }
 
-            if (mine is not null && await FetchAsync(mine, count, epoch).ConfigureAwait(false) is { } first)
+            if (ownFetch is not null && await FetchAsync(ownFetch, count, epoch).ConfigureAwait(false) is { } first)
                 return first;
             if (!await fetch.WaitAsync(cancellationToken).ConfigureAwait(false))
                 break;
@@ -137,9 +137,9 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
             }
 
             fetch.SetResult(true);
-            return block.Part(0, count);
+            return block.Slice(0, count);
         }
-        catch (Exception tooMany) when (tooMany is SequenceExhaustedException or ArgumentOutOfRangeException)
+        catch (Exception exception) when (exception is SequenceExhaustedException or ArgumentOutOfRangeException)
         {
             // A nearly exhausted range or a small cycling range can have less than a block left, but still enough for this request.
             EndFetch(fetch).SetResult(false);
@@ -161,7 +161,7 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
 
     private SequenceRange Take(int count)
     {
-        var part = _block.Part(_taken, count);
+        var part = _block.Slice(_taken, count);
         _taken += count;
         return part;
     }

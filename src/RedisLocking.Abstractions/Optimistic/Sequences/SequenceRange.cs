@@ -54,5 +54,5 @@ public readonly record struct SequenceRange
     internal bool Cycles => _options is { Cycle: true };
 
     /// <summary>Gets a part of the range.</summary>
-    internal SequenceRange Part(int index, int count) => new(this[index], count, _options);
+    internal SequenceRange Slice(int index, int count) => new(this[index], count, _options);
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 internal static class HeldLeases
 {
-    public static TransactionRequest Guard(
+    public static TransactionRequest WrapRequest(
         IReadOnlyList<ILockLease> leases, IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
     {
         if (leases.Count == 0)
@@ -19,7 +19,7 @@ internal static class HeldLeases
 
     /// <summary>Returns the reply of the inner transaction.</summary>
     /// <exception cref="LockLostException">A lease is not held.</exception>
-    public static TransactionReply Guarded(IReadOnlyList<ILockLease> leases, TransactionReply reply)
+    public static TransactionReply UnwrapReply(IReadOnlyList<ILockLease> leases, TransactionReply reply)
     {
         if (leases.Count == 0)
             return reply;

@@ -17,7 +17,7 @@ namespace RedisLocking.Optimistic;
 internal sealed class StmCache(TimeProvider time)
 {
     // An older entry has probably changed, and a body shouldn't see a value that has been outdated for a long time.
-    private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     // The number of entries after which a new generation starts. The two generations use at most 8 MB per store.
     private const int GenerationSize = 2048;
@@ -32,11 +32,11 @@ internal sealed class StmCache(TimeProvider time)
     /// <summary>Gets the commits in progress.</summary>
     public StmCommits Commits { get; } = new();
 
-    public static StmCache Of(IVersionedStore store) => Caches.GetValue(store, static store => new StmCache(store.TimeProvider));
+    public static StmCache GetOrCreate(IVersionedStore store) => Caches.GetValue(store, static store => new StmCache(store.TimeProvider));
 
     /// <summary>Gets an entry if it was seen recently.</summary>
     public bool TryGet(StmKey key, [NotNullWhen(true)] out CachedEntry? cached) =>
-        (_young.TryGetValue(key, out cached) || _old.TryGetValue(key, out cached)) && time.GetElapsedTime(cached.At) < Freshness;
+        (_young.TryGetValue(key, out cached) || _old.TryGetValue(key, out cached)) && time.GetElapsedTime(cached.Timestamp) < MaxAge;
 
     /// <summary>Stores the state that was seen at a revision.</summary>
     public void Set(StmKey key, StmState state, long revision)
@@ -58,7 +58,7 @@ internal sealed class StmCache(TimeProvider time)
     /// <summary>Removes the group of an entry from the cache, because writing the entry has changed the version of the group.</summary>
     public void RemoveGroupOf(string key)
     {
-        if (EntryNames.GroupOf(key) is { } group)
+        if (EntryNames.FindGroup(key) is { } group)
             Remove(StmKey.Group(group));
     }
 
@@ -69,9 +69,9 @@ internal sealed class StmCache(TimeProvider time)
     }
 
     /// <summary>Represents a cached state, with the revision and the timestamp at which it was read.</summary>
-    internal sealed record CachedEntry(StmState State, long Revision, long At)
+    internal sealed record CachedEntry(StmState State, long Revision, long Timestamp)
     {
         /// <summary>Gets the first revision at which the item had this state.</summary>
-        public long From => State.ModifyRevision > 0 ? State.ModifyRevision : Revision;
+        public long FirstRevision => State.ModifyRevision > 0 ? State.ModifyRevision : Revision;
     }
 }

@@ -16,14 +16,14 @@ internal sealed class StmCommits
     public Task WaitForWriterAsync(StmKey key)
     {
         lock (_gate)
-            return _writing.TryGetValue(key, out var commit) ? commit.Ended : Task.CompletedTask;
+            return _writing.TryGetValue(key, out var commit) ? commit.Completion : Task.CompletedTask;
     }
 
     /// <summary>Starts a commit. Returns null if a commit in progress writes one of these entries.</summary>
     /// <param name="read">The entries that the commit depends on.</param>
     /// <param name="written">The entries that it writes.</param>
-    /// <param name="other">A task that completes when the conflicting commit completes.</param>
-    public Commit? TryBegin(IReadOnlyCollection<StmKey> read, IReadOnlyCollection<StmKey> written, out Task other)
+    /// <param name="conflictingCommit">A task that completes when the conflicting commit completes.</param>
+    public Commit? TryBegin(IReadOnlyCollection<StmKey> read, IReadOnlyCollection<StmKey> written, out Task conflictingCommit)
     {
         lock (_gate)
         {
@@ -31,12 +31,12 @@ internal sealed class StmCommits
             {
                 if (_writing.TryGetValue(key, out var writer))
                 {
-                    other = writer.Ended;
+                    conflictingCommit = writer.Completion;
                     return null;
                 }
             }
 
-            other = Task.CompletedTask;
+            conflictingCommit = Task.CompletedTask;
             var commit = new Commit(this, written);
             foreach (var key in written)
                 _writing[key] = commit;
@@ -47,10 +47,10 @@ internal sealed class StmCommits
     /// <summary>Represents a commit in progress. Dispose it when the commit has completed.</summary>
     internal sealed class Commit(StmCommits commits, IReadOnlyCollection<StmKey> written) : IDisposable
     {
-        private TaskCompletionSource? _ended;
+        private TaskCompletionSource? _completion;
 
         // The task is created for the first waiter, while the gate is held.
-        public Task Ended => (_ended ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        public Task Completion => (_completion ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
         public void Dispose()
         {
@@ -60,7 +60,7 @@ internal sealed class StmCommits
                     commits._writing.Remove(key);
             }
 
-            _ended?.SetResult();
+            _completion?.SetResult();
         }
     }
 }

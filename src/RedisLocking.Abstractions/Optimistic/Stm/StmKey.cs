@@ -6,14 +6,14 @@ namespace RedisLocking.Optimistic;
 /// <param name="Range">The range of a sequence, if the body specified one.</param>
 internal readonly record struct StmKey(OperationKind Kind, string Name, SequenceOptions? Range = null)
 {
-    public static StmKey Entry(string key) => new(OperationKind.Get, EntryKey.Checked(key));
+    public static StmKey Entry(string key) => new(OperationKind.Get, EntryKey.Validate(key));
 
     public static StmKey Group(string name) => new(OperationKind.GetGroup, name);
 
     public static StmKey Sequence(string name, SequenceOptions? range = null) => new(OperationKind.Next, name, range);
 
     /// <summary>Gets the operation that reads the item.</summary>
-    public Operation Read => Kind switch
+    public Operation ReadOperation => Kind switch
     {
         OperationKind.Get => Operation.Get(Name),
         OperationKind.GetGroup => Operation.GetGroup(Name),
@@ -24,7 +24,7 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
     /// Returns a comparison that checks whether the item still has the version in the state. For a sequence, it checks the next number, and
     /// the store throws <see cref="SequenceRangeException"/> if the range has changed.
     /// </summary>
-    public Comparison Is(StmState state) => Kind switch
+    public Comparison HasState(StmState state) => Kind switch
     {
         OperationKind.Get => Compare.Version(Name).Equal(state.Version),
         OperationKind.GetGroup => Compare.Group(Name).Equal(state.Version),
@@ -38,17 +38,17 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
     public Comparison IsNotOlderThan(StmState state)
     {
         if (state.Version == 0)
-            return Is(state);
+            return HasState(state);
         var revision = Kind == OperationKind.GetGroup ? Compare.Group(Name) : Compare.ModifyRevision(Name);
         return revision.Greater(state.ModifyRevision - 1);
     }
 
-    /// <summary>Returns the state in the reply of <see cref="Read"/>, or of a write of an entry.</summary>
-    public StmState StateIn(OperationReply reply) => Kind switch
+    /// <summary>Returns the state in the reply of <see cref="ReadOperation"/>, or of a write of an entry.</summary>
+    public StmState GetState(OperationReply reply) => Kind switch
     {
-        OperationKind.Get => StmState.Of(reply.Entry),
+        OperationKind.Get => StmState.From(reply.Entry),
         OperationKind.GetGroup => new StmState(reply.GroupVersion, reply.GroupVersion),
-        _ => new StmState(reply.NextNumber, 0) { Range = reply.Range ?? Range ?? SequenceOptions.Unbounded, NamedRange = Range },
+        _ => new StmState(reply.NextNumber, 0) { Range = reply.Range ?? Range ?? SequenceOptions.Unbounded, RequestedRange = Range },
     };
 
     /// <summary>Compares the kind and the name. The range is ignored, because it doesn't identify a sequence.</summary>
@@ -74,7 +74,7 @@ internal sealed record StmState(long Version, long ModifyRevision)
     /// Gets the range that the body specified when it read the sequence. If the store has no range for it, another body can specify a
     /// different range.
     /// </summary>
-    public SequenceOptions? NamedRange { get; init; }
+    public SequenceOptions? RequestedRange { get; init; }
 
-    public static StmState Of(StoredEntry? entry) => entry is null ? Absent : new(entry.Version, entry.ModifyRevision) { Entry = entry };
+    public static StmState From(StoredEntry? entry) => entry is null ? Absent : new(entry.Version, entry.ModifyRevision) { Entry = entry };
 }

@@ -29,10 +29,10 @@ internal sealed partial class StmReads
         StmKey[] written = [.. writes.Keys];
         while (true)
         {
-            using var commit = _cache.Commits.TryBegin(read, written, out var other);
+            using var commit = _cache.Commits.TryBegin(read, written, out var conflictingCommit);
             if (commit is null)
             {
-                await other.WaitAsync(cancellationToken).ConfigureAwait(false);
+                await conflictingCommit.WaitAsync(cancellationToken).ConfigureAwait(false);
                 continue;
             }
 
@@ -66,24 +66,24 @@ internal sealed partial class StmReads
         StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
         var checksBlindWrites = _isolation == StmIsolation.SerializableSnapshot && _firstRevision is not null;
-        StmKey[] blind = checksBlindWrites ? [.. writes.Keys.Where(key => !_seen.Contains(key))] : [];
-        StmLimits.ThrowIfTooManyChecks(read.Length + blind.Length + leases.Count);
-        var request = HeldLeases.Guard(
+        StmKey[] blindWrites = checksBlindWrites ? [.. writes.Keys.Where(key => !_seen.Contains(key))] : [];
+        StmLimits.ThrowIfTooManyChecks(read.Length + blindWrites.Length + leases.Count);
+        var request = HeldLeases.WrapRequest(
             leases,
-            [.. read.Select(Unchanged), .. blind.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))],
+            [.. read.Select(CompareUnchanged), .. blindWrites.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))],
             [.. writes.Values.Select(write => write.Operation)],
-            [.. read.Concat(blind).Select(key => key.Read)]);
-        var answer = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
-        if (answer is null)
+            [.. read.Concat(blindWrites).Select(key => key.ReadOperation)]);
+        var outerReply = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+        if (outerReply is null)
             return false;
-        var reply = HeldLeases.Guarded(leases, answer);
+        var reply = HeldLeases.UnwrapReply(leases, outerReply);
         if (reply.Succeeded)
         {
-            foreach (var ((key, write), one) in writes.Zip(reply.Replies))
+            foreach (var ((key, write), operationReply) in writes.Zip(reply.Replies))
             {
-                UpdateCache(key, write.StateAfter(key, one));
+                UpdateCache(key, write.StateAfter(key, operationReply));
                 _cache.RemoveGroupOf(key.Name);
-                if (one.Entry is { } entry)
+                if (operationReply.Entry is { } entry)
                     write.OnWritten?.Invoke(entry);
             }
 
@@ -93,15 +93,15 @@ internal sealed partial class StmReads
             return true;
         }
 
-        foreach (var (key, result) in blind.Zip(reply.Replies.Skip(read.Length)))
+        foreach (var (key, result) in blindWrites.Zip(reply.Replies.Skip(read.Length)))
         {
             if (result.Entry?.ModifyRevision > _firstRevision)
                 _changed.Add(key);
         }
 
-        AddKnown(read.Concat(blind), reply);
-        foreach (var older in _known.Keys.Except(read.Concat(blind)).ToList())
-            _known.Remove(older);
+        AddKnown(read.Concat(blindWrites), reply);
+        foreach (var staleKey in _known.Keys.Except(read.Concat(blindWrites)).ToList())
+            _known.Remove(staleKey);
         _isReadOnlyConflict = writes.Count == 0 && leases.Count == 0;
         return false;
     }

@@ -57,9 +57,9 @@ internal sealed partial class StmReads
 
     private bool TryReadCached(StmKey key)
     {
-        if (!_cache.TryGet(key, out var cached) || cached.State.NamedRange != key.Range)
+        if (!_cache.TryGet(key, out var cached) || cached.State.RequestedRange != key.Range)
             return false;
-        var lastChange = Math.Max(_lastChange, cached.From);
+        var lastChange = Math.Max(_lastChange, cached.FirstRevision);
         var revision = _known.Count == 0 ? cached.Revision : Math.Min(_revision, cached.Revision);
         if (lastChange > revision)
             return false;
@@ -87,7 +87,7 @@ internal sealed partial class StmReads
         if (!reply.Succeeded || reply.Revision < _revision)
             return false;
 
-        var states = keys.Zip(reply.Replies, (key, result) => key.StateIn(result)).ToList();
+        var states = keys.Zip(reply.Replies, (key, result) => key.GetState(result)).ToList();
         if (!states.TrueForAll(state => IsUnchangedSinceSnapshot(state, reply.Revision)))
             return false;
 
@@ -114,7 +114,7 @@ internal sealed partial class StmReads
     private async ValueTask AdvanceSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
     {
         StmKey[] allKeys = [.. _known.Keys, .. keys];
-        var request = new TransactionRequest([.. _known.Keys.Select(Unchanged)], GetReadOperations(keys), GetReadOperations(allKeys));
+        var request = new TransactionRequest([.. _known.Keys.Select(CompareUnchanged)], GetReadOperations(keys), GetReadOperations(allKeys));
         var reply = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (reply is not null)
             AddKnown(reply.Succeeded ? keys : allKeys, reply);

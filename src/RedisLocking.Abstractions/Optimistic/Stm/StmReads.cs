@@ -116,17 +116,17 @@ internal sealed partial class StmReads
         AddKnown(keys, reply);
     }
 
-    private static Operation[] GetReadOperations(IEnumerable<StmKey> keys) => [.. keys.Select(key => key.Read)];
+    private static Operation[] GetReadOperations(IEnumerable<StmKey> keys) => [.. keys.Select(key => key.ReadOperation)];
 
-    private Comparison Unchanged(StmKey key) => key.Is(_known[key]);
+    private Comparison CompareUnchanged(StmKey key) => key.HasState(_known[key]);
 
     // All entries in the reply are at the reply's revision.
     private void AddKnown(IEnumerable<StmKey> keys, TransactionReply reply)
     {
-        foreach (var (key, one) in keys.Zip(reply.Replies))
+        foreach (var (key, result) in keys.Zip(reply.Replies))
         {
-            var state = key.StateIn(one);
-            if (_seen.Contains(key) && _known.TryGetValue(key, out var before) && (before.Version, before.Range) != (state.Version, state.Range))
+            var state = key.GetState(result);
+            if (_seen.Contains(key) && _known.TryGetValue(key, out var previous) && (previous.Version, previous.Range) != (state.Version, state.Range))
                 _changed.Add(key);
             AddKnown(key, state);
         }
@@ -148,9 +148,9 @@ internal sealed partial class StmReads
         {
             return await ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (SequenceRangeException other) when (_known.ContainsKey(StmKey.Sequence(other.Name)))
+        catch (SequenceRangeException exception) when (_known.ContainsKey(StmKey.Sequence(exception.Name)))
         {
-            _changed.Add(StmKey.Sequence(other.Name));
+            _changed.Add(StmKey.Sequence(exception.Name));
             _known.Clear();
             return null;
         }

@@ -3,7 +3,7 @@ namespace RedisLocking.Optimistic;
 /// <summary>Runs a body until one attempt commits.</summary>
 internal sealed class StmRun(IVersionedStore store, StmOptions options)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(1);
 
     private static readonly Dictionary<StmKey, StmWrite> NoWrites = [];
 
@@ -11,14 +11,14 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
 
     public async Task<TResult> RunAsync<TResult>(Func<StmTransaction, Task<TResult>> body, CancellationToken cancellationToken)
     {
-        var cache = StmCache.Of(store);
+        var cache = StmCache.GetOrCreate(store);
         StmSnapshot? snapshot = null;
         for (var attempt = 1; ;)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var reads = new StmReads(store, cache, options.Isolation, snapshot);
             var transaction = new StmTransaction(reads, store.SerializerOptions, cancellationToken);
-            var outcome = await TryAsync(body, transaction, reads, cancellationToken).ConfigureAwait(false);
+            var outcome = await RunAttemptAsync(body, transaction, reads, cancellationToken).ConfigureAwait(false);
             if (outcome.Committed)
                 return outcome.Result!;
 
@@ -33,15 +33,15 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
                 _conflicts[key] = _conflicts.GetValueOrDefault(key) + 1;
             if (attempt == options.MaxAttempts)
             {
-                var hottest = _conflicts.MaxBy(one => one.Value);
+                var hottest = _conflicts.MaxBy(pair => pair.Value);
                 throw new StmConflictException(attempt, hottest.Key.Name, hottest.Value);
             }
 
-            await PauseAsync(attempt++, cancellationToken).ConfigureAwait(false);
+            await DelayBeforeRetryAsync(attempt++, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static async Task<(bool Committed, TResult? Result)> TryAsync<TResult>(
+    private static async Task<(bool Committed, TResult? Result)> RunAttemptAsync<TResult>(
         Func<StmTransaction, Task<TResult>> body, StmTransaction transaction, StmReads reads, CancellationToken cancellationToken)
     {
         TResult result;
@@ -73,13 +73,13 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
         return committed ? (true, result) : default;
     }
 
-    private async Task PauseAsync(int attempt, CancellationToken cancellationToken)
+    private async Task DelayBeforeRetryAsync(int attempt, CancellationToken cancellationToken)
     {
         // The rejected commit has just returned the current entries, so the second attempt starts immediately. If that attempt also fails,
         // a random delay separates the competing transactions.
         if (attempt == 1)
             return;
-        var longest = Math.Min(options.MaxPause.TotalMilliseconds, FirstPause.TotalMilliseconds * Math.Pow(2, Math.Min(attempt - 2, 30)));
-        await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * longest), store.TimeProvider, cancellationToken).ConfigureAwait(false);
+        var maxDelayMilliseconds = Math.Min(options.MaxPause.TotalMilliseconds, InitialDelay.TotalMilliseconds * Math.Pow(2, Math.Min(attempt - 2, 30)));
+        await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * maxDelayMilliseconds), store.TimeProvider, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -13,7 +13,7 @@ public sealed class StmTransaction
     private readonly StmReads _reads;
     private readonly JsonSerializerOptions _options;
     private readonly CancellationToken _cancellationToken;
-    private readonly SemaphoreSlim _oneAtATime = new(1);
+    private readonly SemaphoreSlim _readSemaphore = new(1);
     private readonly OrderedDictionary<StmKey, StmWrite> _writes = [];
     private readonly List<ILockLease> _leases = [];
     private bool _ended;
@@ -79,7 +79,7 @@ public sealed class StmTransaction
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
     public async ValueTask<long> GetGroupVersionAsync(string name) =>
-        await ReadAsync(StmKey.Group(VersionGroup.CheckedName(name)), static state => state.Version).ConfigureAwait(false);
+        await ReadAsync(StmKey.Group(VersionGroup.ValidateName(name)), static state => state.Version).ConfigureAwait(false);
 
     /// <summary>
     /// Allocates the next numbers of a sequence when the attempt commits. The body can use them in keys and values. If the body throws, no
@@ -102,14 +102,14 @@ public sealed class StmTransaction
             var effectiveRange = state.Range!;
             var allocated = _writes.GetValueOrDefault(key)?.Operation.Count ?? 0;
             if ((long)allocated + count > int.MaxValue)
-                throw SequenceSteps.TooFew(effectiveRange, sequence, state.Version, int.MaxValue);
+                throw SequenceSteps.CreateExhaustedException(effectiveRange, sequence, state.Version, int.MaxValue);
 
             var total = allocated + count;
-            if (SequenceSteps.After(effectiveRange, state.Version, total) is null)
-                throw SequenceSteps.TooFew(effectiveRange, sequence, state.Version, total);
+            if (SequenceSteps.Advance(effectiveRange, state.Version, total) is null)
+                throw SequenceSteps.CreateExhaustedException(effectiveRange, sequence, state.Version, total);
 
             _writes[key] = new StmWrite(Operation.Next(sequence, total, effectiveRange));
-            return new SequenceRange(SequenceSteps.Wrapped(effectiveRange, state.Version + allocated), count, effectiveRange);
+            return new SequenceRange(SequenceSteps.Wrap(effectiveRange, state.Version + allocated), count, effectiveRange);
         }).ConfigureAwait(false);
     }
 
@@ -159,10 +159,10 @@ public sealed class StmTransaction
 
         // A value that this attempt has put and read again carries version 0, because it is not written yet. The version
         // that the first put expected still applies.
-        if (expected == 0 && _writes.TryGetValue(StmKey.Entry(key), out var before))
-            expected = before.Operation.ExpectedVersion;
+        if (expected == 0 && _writes.TryGetValue(StmKey.Entry(key), out var previousWrite))
+            expected = previousWrite.Operation.ExpectedVersion;
         Write(key, new StmWrite(
-            Operation.Put(key, JsonValues.Write(EntryKey.Checked(key), value, _options), expected, lifetime),
+            Operation.Put(key, JsonValues.Write(EntryKey.Validate(key), value, _options), expected, lifetime),
             entry => JsonValues.SetVersion(entry, value, _options)));
     }
 
@@ -194,7 +194,7 @@ public sealed class StmTransaction
     // Concurrent reads of one body run sequentially, because each must be consistent with the previous ones.
     private async ValueTask<TResult> RunExclusiveAsync<TResult>(Func<ValueTask<TResult>> read)
     {
-        await _oneAtATime.WaitAsync(_cancellationToken).ConfigureAwait(false);
+        await _readSemaphore.WaitAsync(_cancellationToken).ConfigureAwait(false);
         try
         {
             ThrowIfEnded();
@@ -202,7 +202,7 @@ public sealed class StmTransaction
         }
         finally
         {
-            _oneAtATime.Release();
+            _readSemaphore.Release();
         }
     }
 

@@ -10,7 +10,7 @@ internal sealed record StmWrite(Operation Operation, Action<StoredEntry>? OnWrit
     /// <summary>Returns the state after the commit.</summary>
     public StmState StateAfter(StmKey key, OperationReply reply)
     {
-        var state = key.StateIn(reply);
-        return state.Range is { } range ? state with { Version = SequenceSteps.After(range, state.Version, Operation.Count)!.Value } : state;
+        var state = key.GetState(reply);
+        return state.Range is { } range ? state with { Version = SequenceSteps.Advance(range, state.Version, Operation.Count)!.Value } : state;
     }
 }

@@ -15,7 +15,7 @@ public static class Compare
     public static NumberComparison ModifyRevision(string key) => new(ComparisonTarget.ModifyRevision, key);
 
     /// <summary>Compares the version of a group. It is 0 if the group has no members.</summary>
-    public static NumberComparison Group(string name) => new(ComparisonTarget.GroupVersion, VersionGroup.CheckedName(name));
+    public static NumberComparison Group(string name) => new(ComparisonTarget.GroupVersion, VersionGroup.ValidateName(name));
 
     /// <summary>
     /// Compares how many transactions have written an entry since it was created: 1 for a new entry, 0 if it does not
@@ -53,17 +53,17 @@ public readonly struct NumberComparison
     }
 
     /// <summary>Creates a condition that the value is equal to the number.</summary>
-    public Comparison Equal(long number) => With(ComparisonOperator.Equal, number);
+    public Comparison Equal(long number) => Create(ComparisonOperator.Equal, number);
 
     /// <summary>Creates a condition that the value is not equal to the number.</summary>
-    public Comparison NotEqual(long number) => With(ComparisonOperator.NotEqual, number);
+    public Comparison NotEqual(long number) => Create(ComparisonOperator.NotEqual, number);
 
     /// <summary>Creates a condition that the value is greater than the number.</summary>
-    public Comparison Greater(long number) => With(ComparisonOperator.Greater, number);
+    public Comparison Greater(long number) => Create(ComparisonOperator.Greater, number);
 
     /// <summary>Creates a condition that the value is less than the number.</summary>
-    public Comparison Less(long number) => With(ComparisonOperator.Less, number);
+    public Comparison Less(long number) => Create(ComparisonOperator.Less, number);
 
-    private Comparison With(ComparisonOperator @operator, long number) =>
+    private Comparison Create(ComparisonOperator @operator, long number) =>
         new(_target, _key, @operator, number.ToString(CultureInfo.InvariantCulture)) { Range = _range };
 }

@@ -61,7 +61,7 @@ public enum ComparisonOperator
 public sealed class Comparison
 {
     // Set if the operand is a value that only a store can convert to JSON.
-    private readonly Func<JsonSerializerOptions, string>? _value;
+    private readonly Func<JsonSerializerOptions, string>? _serializeOperand;
 
     /// <summary>
     /// Initializes a new instance of the <see cref="Comparison"/> class. This constructor is intended for remote stores. Applications use
@@ -80,11 +80,11 @@ public sealed class Comparison
     {
         ArgumentNullException.ThrowIfNull(operand);
         Target = target;
-        Key = EntryKey.Checked(key);
+        Key = EntryKey.Validate(key);
         Operator = @operator;
         Operand = operand;
         Lease = lease;
-        _value = value;
+        _serializeOperand = value;
     }
 
     /// <summary>Gets the property that is examined.</summary>
@@ -106,16 +106,16 @@ public sealed class Comparison
     public SequenceOptions? Range { get; internal init; }
 
     /// <summary>Gets a value indicating whether the operand is a value that is converted to JSON when the transaction is committed.</summary>
-    internal bool IsOfValue => _value is not null;
+    internal bool NeedsSerialization => _serializeOperand is not null;
 
     /// <summary>Creates a comparison with a value of an application-defined type.</summary>
-    internal static Comparison OfValue<T>(string key, ComparisonOperator @operator, T value) => new(
+    internal static Comparison FromValue<T>(string key, ComparisonOperator @operator, T value) => new(
         ComparisonTarget.Json, key, @operator, "", lease: null, options => Encoding.UTF8.GetString(JsonValues.Write(key, value, options)));
 
     /// <summary>Returns a comparison that a store can execute, serializing the operand if necessary.</summary>
-    internal Comparison With(JsonSerializerOptions options) => _value is null ? this : new(Target, Key, Operator, _value(options));
+    internal Comparison Serialize(JsonSerializerOptions options) => _serializeOperand is null ? this : new(Target, Key, Operator, _serializeOperand(options));
 
-    internal static Comparison OfLease(ILockLease lease) => new(ComparisonTarget.Lease, lease.Name.Value, ComparisonOperator.Equal, lease.LeaseId, lease);
+    internal static Comparison FromLease(ILockLease lease) => new(ComparisonTarget.Lease, lease.Name.Value, ComparisonOperator.Equal, lease.LeaseId, lease);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Target} of '{Printable.Text(Key)}' {Operator} {Printable.Text(Operand, 64)}";

@@ -19,7 +19,7 @@ public static class LeaseComparison
         if (lease.Parts is [var shared])
             return shared.IsHeld();
         return lease.Parts.Count == 0
-            ? Comparison.OfLease(lease)
+            ? Comparison.FromLease(lease)
             : throw new ArgumentException(
                 $"The lease of '{lease.Name}' represents {lease.Parts.Count} locks. Compare each of its {nameof(ILockLease.Parts)}.", nameof(lease));
     }

@@ -81,28 +81,28 @@ public interface IOp
 /// <typeparam name="TResult">The type of the result.</typeparam>
 public sealed class Op<TResult> : IOp
 {
-    private readonly Func<JsonSerializerOptions, Operation> _make;
-    private readonly Func<OperationReply, JsonSerializerOptions, TResult>? _read;
+    private readonly Func<JsonSerializerOptions, Operation> _createOperation;
+    private readonly Func<OperationReply, JsonSerializerOptions, TResult>? _readResult;
     private readonly TransactionParts? _nested;
 
-    internal Op(Func<JsonSerializerOptions, Operation> make, Func<OperationReply, JsonSerializerOptions, TResult> read)
+    internal Op(Func<JsonSerializerOptions, Operation> createOperation, Func<OperationReply, JsonSerializerOptions, TResult> readResult)
     {
-        _make = make;
-        _read = read;
+        _createOperation = createOperation;
+        _readResult = readResult;
     }
 
     internal Op(TransactionParts nested)
     {
         _nested = nested;
-        _make = options => Operation.Nested(nested.ToRequest(options));
+        _createOperation = options => Operation.Nested(nested.ToRequest(options));
     }
 
     TransactionParts? IOp.Nested => _nested;
 
-    Operation IOp.ToOperation(JsonSerializerOptions options) => _make(options);
+    Operation IOp.ToOperation(JsonSerializerOptions options) => _createOperation(options);
 
     void IOp.Read(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
     {
-        results.Add(this, _nested is null ? _read!(reply, options) : _nested.Read(reply.Transaction!, options, results));
+        results.Add(this, _nested is null ? _readResult!(reply, options) : _nested.Read(reply.Transaction!, options, results));
     }
 }

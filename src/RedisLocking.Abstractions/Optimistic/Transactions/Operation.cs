@@ -78,7 +78,7 @@ public sealed class Operation
 
     /// <summary>Reads an entry.</summary>
     [SuppressMessage("Naming", "CA1716", Justification = "Get is the usual name.")]
-    public static Operation Get(string key) => new(OperationKind.Get, EntryKey.Checked(key));
+    public static Operation Get(string key) => new(OperationKind.Get, EntryKey.Validate(key));
 
     /// <summary>Writes an entry.</summary>
     /// <param name="key">The key of the entry.</param>
@@ -109,14 +109,14 @@ public sealed class Operation
                 "The expected version must be the version of an entry that was read, or 0 if the entry must not exist.");
         }
 
-        return new(OperationKind.Put, EntryKey.Checked(key), value, expectedVersion: expectedVersion, lifetime: lifetime);
+        return new(OperationKind.Put, EntryKey.Validate(key), value, expectedVersion: expectedVersion, lifetime: lifetime);
     }
 
     /// <summary>Deletes an entry.</summary>
-    public static Operation Delete(string key) => new(OperationKind.Delete, EntryKey.Checked(key));
+    public static Operation Delete(string key) => new(OperationKind.Delete, EntryKey.Validate(key));
 
     /// <summary>Reads the version of a group.</summary>
-    public static Operation GetGroup(string name) => new(OperationKind.GetGroup, VersionGroup.CheckedName(name));
+    public static Operation GetGroup(string name) => new(OperationKind.GetGroup, VersionGroup.ValidateName(name));
 
     /// <summary>Allocates the next numbers of a sequence, if the whole transaction is executed.</summary>
     /// <param name="sequence">The name of the sequence.</param>
@@ -124,7 +124,7 @@ public sealed class Operation
     /// <param name="range">The range of the sequence. See <see cref="IVersionedStore.Sequence"/>.</param>
     public static Operation Next(string sequence, int count = 1, SequenceOptions? range = null)
     {
-        EntryKey.Checked(sequence, "sequence name", nameof(sequence));
+        EntryKey.Validate(sequence, "sequence name", nameof(sequence));
         ArgumentOutOfRangeException.ThrowIfNegative(count);
         SequenceSteps.ThrowIfMoreThanRange(range ?? SequenceOptions.Unbounded, sequence, Math.Max(count, 1));
         return new(OperationKind.Next, sequence) { Count = count, Range = range };

@@ -22,9 +22,9 @@ internal sealed class TransactionParts
 
     public TransactionRequest ToRequest(JsonSerializerOptions options)
     {
-        var needsSerialization = Comparisons.Any(comparison => comparison.IsOfValue);
+        var needsSerialization = Comparisons.Any(comparison => comparison.NeedsSerialization);
         return new TransactionRequest(
-            needsSerialization ? [.. Comparisons.Select(comparison => comparison.With(options))] : Comparisons,
+            needsSerialization ? [.. Comparisons.Select(comparison => comparison.Serialize(options))] : Comparisons,
             [.. Then.Select(op => op.ToOperation(options))],
             [.. Else.Select(op => op.ToOperation(options))]);
     }
@@ -39,14 +39,14 @@ internal sealed class TransactionParts
 
     /// <summary>Throws if an operation object occurs twice, because results are looked up by the operation object.</summary>
     /// <exception cref="ArgumentException">An operation occurs twice.</exception>
-    public void ThrowIfShared(HashSet<IOp>? seen = null)
+    public void ThrowIfDuplicated(HashSet<IOp>? seen = null)
     {
         seen ??= [];
         foreach (var op in Then.Concat(Else))
         {
             if (!seen.Add(op))
                 throw new ArgumentException("The same operation occurs twice in a transaction. Create a separate operation for each use.", nameof(Then));
-            op.Nested?.ThrowIfShared(seen);
+            op.Nested?.ThrowIfDuplicated(seen);
         }
     }
 }

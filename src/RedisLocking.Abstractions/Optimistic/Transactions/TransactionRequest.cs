@@ -21,7 +21,7 @@ public sealed class TransactionRequest
         ArgumentNullException.ThrowIfNull(otherwise);
         for (var index = 0; index < comparisons.Count; index++)
         {
-            if (comparisons[index].IsOfValue)
+            if (comparisons[index].NeedsSerialization)
             {
                 throw new ArgumentException(
                     $"'{Printable.Text(comparisons[index].Key)}' is compared with a value of an application-defined type. "
@@ -39,7 +39,7 @@ public sealed class TransactionRequest
         ComparisonCount = comparisons.Count + thenSize.Comparisons + elseSize.Comparisons;
         Depth = 1 + Math.Max(thenSize.Depth, elseSize.Depth);
         Writes = thenSize.Writes || elseSize.Writes;
-        var firstKey = comparisons.Count > 0 ? comparisons[0].Key : FirstKeyOf(then) ?? FirstKeyOf(otherwise);
+        var firstKey = comparisons.Count > 0 ? comparisons[0].Key : FindFirstKey(then) ?? FindFirstKey(otherwise);
         FirstKey = firstKey ?? throw new ArgumentException("A transaction needs at least one comparison or operation.", nameof(then));
         ThrowIfAbove(OperationCount, StoreLimits.MaxOperations, "operations");
         ThrowIfAbove(ComparisonCount, StoreLimits.MaxOperations, "comparisons");
@@ -91,15 +91,15 @@ public sealed class TransactionRequest
         return (count, comparisons, depth, writes);
     }
 
-    private static string? FirstKeyOf(IReadOnlyList<Operation> operations) =>
+    private static string? FindFirstKey(IReadOnlyList<Operation> operations) =>
         operations.Count > 0 ? operations[0].Transaction?.FirstKey ?? operations[0].Key : null;
 
-    private static void ThrowIfAbove(int count, int most, string what)
+    private static void ThrowIfAbove(int count, int max, string unit)
     {
-        if (count > most)
+        if (count > max)
         {
             throw new ArgumentException(
-                string.Create(CultureInfo.InvariantCulture, $"The transaction has {count} {what}; at most {most} are allowed."), nameof(Then));
+                string.Create(CultureInfo.InvariantCulture, $"The transaction has {count} {unit}; at most {max} are allowed."), nameof(Then));
         }
     }
 }

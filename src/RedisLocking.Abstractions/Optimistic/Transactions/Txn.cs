@@ -104,7 +104,7 @@ public sealed class TxnElse
     /// </exception>
     public async ValueTask<TransactionResult> CommitAsync(CancellationToken cancellationToken = default)
     {
-        _parts.ThrowIfShared();
+        _parts.ThrowIfDuplicated();
         var reply = await _store.ExecuteAsync(_parts.ToRequest(_store.SerializerOptions), cancellationToken).ConfigureAwait(false);
         return _parts.Read(reply, _store.SerializerOptions, []);
     }

@@ -16,24 +16,24 @@ public readonly struct ValueComparison
     internal ValueComparison(string key) => _key = key;
 
     /// <summary>Creates a condition that the value is equal to the string.</summary>
-    public Comparison Equal(string text) => With(ComparisonOperator.Equal, text);
+    public Comparison Equal(string text) => Create(ComparisonOperator.Equal, text);
 
     /// <summary>Creates a condition that the value is equal to the number.</summary>
-    public Comparison Equal(double number) => With(ComparisonOperator.Equal, number);
+    public Comparison Equal(double number) => Create(ComparisonOperator.Equal, number);
 
     /// <inheritdoc cref="Equal(double)"/>
-    public Comparison Equal(float number) => With(ComparisonOperator.Equal, number);
+    public Comparison Equal(float number) => Create(ComparisonOperator.Equal, number);
 
     // Each operator needs the long and ulong overloads. Without them, the compiler would bind integers to the float overload and round them.
 
     /// <inheritdoc cref="Equal(double)"/>
-    public Comparison Equal(long number) => With(ComparisonOperator.Equal, (double)number);
+    public Comparison Equal(long number) => Create(ComparisonOperator.Equal, (double)number);
 
     /// <inheritdoc cref="Equal(double)"/>
-    public Comparison Equal(ulong number) => With(ComparisonOperator.Equal, (double)number);
+    public Comparison Equal(ulong number) => Create(ComparisonOperator.Equal, (double)number);
 
     /// <summary>Creates a condition that the value is a string that consists of this character.</summary>
-    public Comparison Equal(char character) => With(ComparisonOperator.Equal, character.ToString());
+    public Comparison Equal(char character) => Create(ComparisonOperator.Equal, character.ToString());
 
     /// <summary>Creates a condition that the value is equal to the Boolean.</summary>
     public Comparison Equal(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.Equal, flag ? "true" : "false");
@@ -42,75 +42,75 @@ public readonly struct ValueComparison
     /// Creates a condition that the value has the same JSON content as the specified value, ignoring white space and property order.
     /// </summary>
     [OverloadResolutionPriority(-1)]
-    public Comparison Equal<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.Equal, value);
+    public Comparison Equal<T>(T value) => Comparison.FromValue(_key, ComparisonOperator.Equal, value);
 
     /// <summary>Creates a condition that the value is not equal to the string.</summary>
-    public Comparison NotEqual(string text) => With(ComparisonOperator.NotEqual, text);
+    public Comparison NotEqual(string text) => Create(ComparisonOperator.NotEqual, text);
 
     /// <summary>Creates a condition that the value is not equal to the number.</summary>
-    public Comparison NotEqual(double number) => With(ComparisonOperator.NotEqual, number);
+    public Comparison NotEqual(double number) => Create(ComparisonOperator.NotEqual, number);
 
     /// <inheritdoc cref="NotEqual(double)"/>
-    public Comparison NotEqual(float number) => With(ComparisonOperator.NotEqual, number);
+    public Comparison NotEqual(float number) => Create(ComparisonOperator.NotEqual, number);
 
     /// <inheritdoc cref="NotEqual(double)"/>
-    public Comparison NotEqual(long number) => With(ComparisonOperator.NotEqual, (double)number);
+    public Comparison NotEqual(long number) => Create(ComparisonOperator.NotEqual, (double)number);
 
     /// <inheritdoc cref="NotEqual(double)"/>
-    public Comparison NotEqual(ulong number) => With(ComparisonOperator.NotEqual, (double)number);
+    public Comparison NotEqual(ulong number) => Create(ComparisonOperator.NotEqual, (double)number);
 
     /// <summary>Creates a condition that the value is not a string that consists of this character.</summary>
-    public Comparison NotEqual(char character) => With(ComparisonOperator.NotEqual, character.ToString());
+    public Comparison NotEqual(char character) => Create(ComparisonOperator.NotEqual, character.ToString());
 
     /// <summary>Creates a condition that the value is not equal to the Boolean.</summary>
     public Comparison NotEqual(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.NotEqual, flag ? "true" : "false");
 
     /// <summary>Creates a condition that the value doesn't exist or has different JSON content than the specified value.</summary>
     [OverloadResolutionPriority(-1)]
-    public Comparison NotEqual<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.NotEqual, value);
+    public Comparison NotEqual<T>(T value) => Comparison.FromValue(_key, ComparisonOperator.NotEqual, value);
 
     /// <summary>Creates a condition that the value is a string that sorts after this one.</summary>
-    public Comparison Greater(string text) => With(ComparisonOperator.Greater, text);
+    public Comparison Greater(string text) => Create(ComparisonOperator.Greater, text);
 
     /// <summary>Creates a condition that the value is greater than the number.</summary>
-    public Comparison Greater(double number) => With(ComparisonOperator.Greater, number);
+    public Comparison Greater(double number) => Create(ComparisonOperator.Greater, number);
 
     /// <inheritdoc cref="Greater(double)"/>
-    public Comparison Greater(float number) => With(ComparisonOperator.Greater, number);
+    public Comparison Greater(float number) => Create(ComparisonOperator.Greater, number);
 
     /// <inheritdoc cref="Greater(double)"/>
-    public Comparison Greater(long number) => With(ComparisonOperator.Greater, (double)number);
+    public Comparison Greater(long number) => Create(ComparisonOperator.Greater, (double)number);
 
     /// <inheritdoc cref="Greater(double)"/>
-    public Comparison Greater(ulong number) => With(ComparisonOperator.Greater, (double)number);
+    public Comparison Greater(ulong number) => Create(ComparisonOperator.Greater, (double)number);
 
     /// <summary>Creates a condition that the value is a string that sorts after this character.</summary>
-    public Comparison Greater(char character) => With(ComparisonOperator.Greater, character.ToString());
+    public Comparison Greater(char character) => Create(ComparisonOperator.Greater, character.ToString());
 
     /// <summary>Creates a condition that the value is a string that sorts before this one.</summary>
-    public Comparison Less(string text) => With(ComparisonOperator.Less, text);
+    public Comparison Less(string text) => Create(ComparisonOperator.Less, text);
 
     /// <summary>Creates a condition that the value is less than the number.</summary>
-    public Comparison Less(double number) => With(ComparisonOperator.Less, number);
+    public Comparison Less(double number) => Create(ComparisonOperator.Less, number);
 
     /// <inheritdoc cref="Less(double)"/>
-    public Comparison Less(float number) => With(ComparisonOperator.Less, number);
+    public Comparison Less(float number) => Create(ComparisonOperator.Less, number);
 
     /// <inheritdoc cref="Less(double)"/>
-    public Comparison Less(long number) => With(ComparisonOperator.Less, (double)number);
+    public Comparison Less(long number) => Create(ComparisonOperator.Less, (double)number);
 
     /// <inheritdoc cref="Less(double)"/>
-    public Comparison Less(ulong number) => With(ComparisonOperator.Less, (double)number);
+    public Comparison Less(ulong number) => Create(ComparisonOperator.Less, (double)number);
 
     /// <summary>Creates a condition that the value is a string that sorts before this character.</summary>
-    public Comparison Less(char character) => With(ComparisonOperator.Less, character.ToString());
+    public Comparison Less(char character) => Create(ComparisonOperator.Less, character.ToString());
 
-    private Comparison With(ComparisonOperator @operator, string text) => new(ComparisonTarget.Text, _key, @operator, text);
+    private Comparison Create(ComparisonOperator @operator, string text) => new(ComparisonTarget.Text, _key, @operator, text);
 
-    private Comparison With(ComparisonOperator @operator, double number) =>
+    private Comparison Create(ComparisonOperator @operator, double number) =>
         new(ComparisonTarget.Number, _key, @operator, number.ToString("R", CultureInfo.InvariantCulture));
 
     // The serializer writes 0.1f as 0.1, but widening it to a double gives 0.10000000149011612. Use the digits that are stored.
-    private Comparison With(ComparisonOperator @operator, float number) =>
+    private Comparison Create(ComparisonOperator @operator, float number) =>
         new(ComparisonTarget.Number, _key, @operator, number.ToString("R", CultureInfo.InvariantCulture));
 }

@@ -8,14 +8,14 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 public sealed class EntryChange
 {
-    private readonly Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> _make;
+    private readonly Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> _prepare;
     private readonly Action<StoredEntry, JsonSerializerOptions>? _setVersion;
 
     private EntryChange(
-        string key, Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> make, Action<StoredEntry, JsonSerializerOptions>? setVersion = null)
+        string key, Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> prepare, Action<StoredEntry, JsonSerializerOptions>? setVersion = null)
     {
-        Key = EntryKey.Checked(key);
-        _make = make;
+        Key = EntryKey.Validate(key);
+        _prepare = prepare;
         _setVersion = setVersion;
     }
 
@@ -34,7 +34,7 @@ public sealed class EntryChange
     /// <summary>Deletes the entry if it has the expected state.</summary>
     public static EntryChange Delete(string key, Expected expected) => new(key, _ => (expected, Operation.Delete(key)));
 
-    internal (Expected Expected, Operation Operation) Make(JsonSerializerOptions options) => _make(options);
+    internal (Expected Expected, Operation Operation) Prepare(JsonSerializerOptions options) => _prepare(options);
 
     /// <summary>Sets the new version in the value after it was written, if the value has a settable version.</summary>
     internal void SetVersion(OperationReply reply, JsonSerializerOptions options)

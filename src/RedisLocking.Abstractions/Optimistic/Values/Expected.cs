@@ -9,13 +9,13 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 public readonly record struct Expected
 {
-    private const long IsPresent = -1;
-    private const long IsAnything = -2;
+    private const long PresentValue = -1;
+    private const long AnyValue = -2;
 
     // Stored as an offset, so that the default value is Any.
     private readonly long _offset;
 
-    private Expected(long what) => _offset = what - IsAnything;
+    private Expected(long encodedValue) => _offset = encodedValue - AnyValue;
 
     /// <summary>Gets an expectation that any state meets, so the change is always made.</summary>
     public static Expected Any => default;
@@ -24,15 +24,15 @@ public readonly record struct Expected
     public static Expected Absent => new(0);
 
     /// <summary>Gets an expectation that the entry exists, with any version.</summary>
-    public static Expected Present => new(IsPresent);
+    public static Expected Present => new(PresentValue);
 
     /// <summary>
     /// Gets the required version, where 0 means that the entry must not exist. The value is null for <see cref="Present"/> and
     /// <see cref="Any"/>.
     /// </summary>
-    public long? ExactVersion => What >= 0 ? What : null;
+    public long? ExactVersion => EncodedValue >= 0 ? EncodedValue : null;
 
-    private long What => _offset + IsAnything;
+    private long EncodedValue => _offset + AnyValue;
 
     /// <summary>Creates an expectation that the entry has the specified version.</summary>
     /// <param name="version">The version of an entry that was read before. 0 means that the entry must not exist.</param>
@@ -53,27 +53,27 @@ public readonly record struct Expected
     public static implicit operator Expected(long version) => Version(version);
 
     /// <inheritdoc/>
-    public override string ToString() => What switch
+    public override string ToString() => EncodedValue switch
     {
-        IsAnything => "anything",
-        IsPresent => "an entry",
+        AnyValue => "anything",
+        PresentValue => "an entry",
         0 => "no entry",
-        _ => string.Create(CultureInfo.InvariantCulture, $"version {What}"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"version {EncodedValue}"),
     };
 
     /// <summary>Converts this state to a comparison. Returns null if every state is allowed.</summary>
-    internal Comparison? On(string key) => What switch
+    internal Comparison? ToComparison(string key) => EncodedValue switch
     {
-        IsAnything => null,
-        IsPresent => Compare.Exists(key),
-        _ => Compare.Version(key).Equal(What),
+        AnyValue => null,
+        PresentValue => Compare.Exists(key),
+        _ => Compare.Version(key).Equal(EncodedValue),
     };
 
     /// <summary>Determines whether an entry, or its absence, matches this state.</summary>
-    internal bool IsMetBy(StoredEntry? entry) => What switch
+    internal bool IsMetBy(StoredEntry? entry) => EncodedValue switch
     {
-        IsAnything => true,
-        IsPresent => entry is not null,
-        _ => What == (entry?.Version ?? 0),
+        AnyValue => true,
+        PresentValue => entry is not null,
+        _ => EncodedValue == (entry?.Version ?? 0),
     };
 }

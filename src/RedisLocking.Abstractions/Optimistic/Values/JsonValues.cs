@@ -12,7 +12,7 @@ internal static class JsonValues
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
     public static byte[] Write<T>(string key, T value, JsonSerializerOptions options)
     {
-        var type = TypeInfo<T>(options);
+        var type = GetTypeInfo<T>(options);
         var resolver = VersionPropertyResolver.For(type);
         var bytes = resolver.Find(value)?.JsonName is { } versionName
             ? WriteWithoutVersion(value, type, versionName, isDeclared: resolver.DeclaredJsonName is not null)
@@ -23,19 +23,19 @@ internal static class JsonValues
 
     public static Entry<T> Read<T>(StoredEntry entry, JsonSerializerOptions options)
     {
-        var type = TypeInfo<T>(options);
+        var type = GetTypeInfo<T>(options);
         try
         {
             return CreateEntry(entry, Read(entry, type, options));
         }
-        catch (JsonException other)
+        catch (JsonException exception)
         {
             throw new JsonException(
-                $"The value of '{Printable.Text(entry.Key)}' cannot be read as {typeof(T).Name}: {other.Message}",
-                other.Path,
-                other.LineNumber,
-                other.BytePositionInLine,
-                other);
+                $"The value of '{Printable.Text(entry.Key)}' cannot be read as {typeof(T).Name}: {exception.Message}",
+                exception.Path,
+                exception.LineNumber,
+                exception.BytePositionInLine,
+                exception);
         }
     }
 
@@ -109,7 +109,7 @@ internal static class JsonValues
     // The version is added to the JSON so that it reaches constructor parameters and required properties.
     private static T Deserialize<T>(StoredEntry entry, JsonTypeInfo<T> type, string? versionName, JsonSerializerOptions options)
     {
-        if (versionName is not null && JsonNode.Parse(entry.Value.Span, NodeOptions(options)) is JsonObject json)
+        if (versionName is not null && JsonNode.Parse(entry.Value.Span, CreateNodeOptions(options)) is JsonObject json)
         {
             json[versionName] = entry.Version;
             return json.Deserialize(type)!;
@@ -137,11 +137,11 @@ internal static class JsonValues
     }
 
     private static VersionProperty? FindVersionProperty<T>(T value, JsonSerializerOptions options) =>
-        value is null ? null : VersionPropertyResolver.For(TypeInfo<T>(options)).Find(value);
+        value is null ? null : VersionPropertyResolver.For(GetTypeInfo<T>(options)).Find(value);
 
     private static Entry<T> CreateEntry<T>(StoredEntry entry, T value) => new(entry.Key, value, entry.Version, entry.CreateRevision, entry.ModifyRevision);
 
-    private static JsonNodeOptions NodeOptions(JsonSerializerOptions options) => new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive };
+    private static JsonNodeOptions CreateNodeOptions(JsonSerializerOptions options) => new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive };
 
-    private static JsonTypeInfo<T> TypeInfo<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+    private static JsonTypeInfo<T> GetTypeInfo<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 }

@@ -9,7 +9,7 @@ public sealed class VersionConflictException : Exception
     /// <summary>Initializes a new instance of the <see cref="VersionConflictException"/> class.</summary>
     /// <param name="conflicts">See <see cref="Conflicts"/>. At least one is required.</param>
     public VersionConflictException(IReadOnlyList<VersionConflict> conflicts)
-        : base(MessageOf(conflicts)) => Conflicts = conflicts;
+        : base(CreateMessage(conflicts)) => Conflicts = conflicts;
 
     /// <summary>Gets all entries that did not have the expected state.</summary>
     public IReadOnlyList<VersionConflict> Conflicts { get; }
@@ -20,7 +20,7 @@ public sealed class VersionConflictException : Exception
     /// <summary>Gets the current entry of the first conflict, or null if it does not exist.</summary>
     public StoredEntry? Current => Conflicts[0].Current;
 
-    private static string MessageOf(IReadOnlyList<VersionConflict> conflicts)
+    private static string CreateMessage(IReadOnlyList<VersionConflict> conflicts)
     {
         ArgumentNullException.ThrowIfNull(conflicts);
         if (conflicts.Count == 0)

@@ -48,7 +48,7 @@ public static class VersionedStoreExtensions
         if (gets.Count == 0)
             return [];
         var reply = await store.ExecuteAsync(new TransactionRequest([], gets, []), cancellationToken).ConfigureAwait(false);
-        return [.. reply.Replies.Select(one => one.Entry is { } entry ? JsonValues.Read<T>(entry, store.SerializerOptions) : null)];
+        return [.. reply.Replies.Select(result => result.Entry is { } entry ? JsonValues.Read<T>(entry, store.SerializerOptions) : null)];
     }
 
     /// <summary>
@@ -75,7 +75,7 @@ public static class VersionedStoreExtensions
         this IVersionedStore store, string key, T value, Expected expected, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
-        var put = Operation.Put(key, JsonValues.Write(EntryKey.Checked(key), value, store.SerializerOptions));
+        var put = Operation.Put(key, JsonValues.Write(EntryKey.Validate(key), value, store.SerializerOptions));
         var reply = await ChangeAsync(store, put, expected, cancellationToken).ConfigureAwait(false);
         return JsonValues.ToEntry(reply.Entry!, value, store.SerializerOptions);
     }
@@ -116,9 +116,9 @@ public static class VersionedStoreExtensions
         if (changes.Count == 0)
             return [];
 
-        var prepared = changes.Select(change => change.Make(store.SerializerOptions)).ToList();
+        var prepared = changes.Select(change => change.Prepare(store.SerializerOptions)).ToList();
         var request = new TransactionRequest(
-            [.. changes.Zip(prepared, (change, item) => item.Expected.On(change.Key)).OfType<Comparison>()],
+            [.. changes.Zip(prepared, (change, item) => item.Expected.ToComparison(change.Key)).OfType<Comparison>()],
             [.. prepared.Select(item => item.Operation)],
             [.. changes.Select(change => Operation.Get(change.Key))]);
         var reply = await store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
@@ -126,7 +126,7 @@ public static class VersionedStoreExtensions
         {
             for (var index = 0; index < changes.Count; index++)
                 changes[index].SetVersion(reply.Replies[index], store.SerializerOptions);
-            return [.. reply.Replies.Select(one => one.Entry?.Version ?? 0)];
+            return [.. reply.Replies.Select(result => result.Entry?.Version ?? 0)];
         }
 
         throw new VersionConflictException(
@@ -139,7 +139,7 @@ public static class VersionedStoreExtensions
 
     internal static async ValueTask<OperationReply> ChangeAsync(IVersionedStore store, Operation change, Expected expected, CancellationToken cancellationToken)
     {
-        var request = expected.On(change.Key) is { } comparison
+        var request = expected.ToComparison(change.Key) is { } comparison
             ? new TransactionRequest([comparison], [change], [Operation.Get(change.Key)])
             : new TransactionRequest([], [change], []);
         var reply = await store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);

@@ -12,7 +12,7 @@ internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest req
 {
     /// <summary>Requests the lock of the key. Pass the records of the result to the next call.</summary>
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken) =>
-        answers is IAnswersBesideLocks beside
+        answers is ILockingResponseStore beside
             ? await beside.TryAcquireAsync(mutex, [ToBegin(request.Shared), ToBegin(request.Own)], wait, cancellationToken).ConfigureAwait(false)
             : new KeyAttempt(await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false), Records: null);
 

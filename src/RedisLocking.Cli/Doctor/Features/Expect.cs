@@ -5,20 +5,20 @@ internal static class Expect
 {
     /// <summary>Throws with the given message if the condition is false.</summary>
     /// <exception cref="InvalidOperationException">The condition is false.</exception>
-    public static void That(bool condition, string otherwise)
+    public static void That(bool condition, string message)
     {
         if (!condition)
-            throw new InvalidOperationException(otherwise);
+            throw new InvalidOperationException(message);
     }
 
     /// <summary>Acquires a lock that is expected to be free.</summary>
-    public static async Task<ILockLease> GrantAsync(IDistributedLock free, CancellationToken cancellationToken) =>
-        await free.TryAcquireAsync(cancellationToken) ?? throw new InvalidOperationException("A free lock could not be acquired.");
+    public static async Task<ILockLease> AcquiredAsync(IDistributedLock freeLock, CancellationToken cancellationToken) =>
+        await freeLock.TryAcquireAsync(cancellationToken) ?? throw new InvalidOperationException("A free lock could not be acquired.");
 
     /// <summary>Verifies that a held lock can't be acquired.</summary>
-    public static async Task RefusalAsync(IDistributedLock taken, CancellationToken cancellationToken)
+    public static async Task NotAcquiredAsync(IDistributedLock heldLock, CancellationToken cancellationToken)
     {
-        await using var lease = await taken.TryAcquireAsync(cancellationToken);
+        await using var lease = await heldLock.TryAcquireAsync(cancellationToken);
         That(lease is null, "A lock was acquired although it was held.");
     }
 

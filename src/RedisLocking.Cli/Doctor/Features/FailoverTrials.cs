@@ -3,56 +3,56 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Tests the options that protect locks during a failover or a restart.</summary>
 internal sealed class FailoverTrials(Sandbox sandbox)
 {
-    private const int Grants = 5;
+    private const int AttemptCount = 5;
 
     // The minimum allowed value of RestartHoldOff.
     private static readonly TimeSpan HoldOff = TimeSpan.FromSeconds(1);
 
-    private RedisLockProvider? _acknowledged;
+    private RedisLockProvider? _providerWithAcks;
 
     public async Task<Verdict> ReplicaAcksAsync(Node primary, CancellationToken cancellationToken)
     {
         if (primary.ReplicaCount is 0)
             return Verdict.Skipped("There is no replica.");
 
-        _acknowledged ??= sandbox.NewProvider(options => options.ReplicaAcks = 1);
-        var late = 0;
-        for (var grant = 0; grant < Grants; grant++)
+        _providerWithAcks ??= sandbox.CreateProvider(options => options.ReplicaAcks = 1);
+        var lateCount = 0;
+        for (var attempt = 0; attempt < AttemptCount; attempt++)
         {
             try
             {
-                await using var lease = await _acknowledged.Mutex(sandbox.LockOn(primary)).AcquireAsync(sandbox.Timeout, cancellationToken);
+                await using var lease = await _providerWithAcks.Mutex(sandbox.LockOn(primary)).AcquireAsync(sandbox.Timeout, cancellationToken);
             }
-            catch (LockUnavailableException refusal) when (refusal.Message.Contains("replicas acknowledged it within", StringComparison.Ordinal))
+            catch (LockUnavailableException rejection) when (rejection.Message.Contains("replicas acknowledged it within", StringComparison.Ordinal))
             {
-                late++;
+                lateCount++;
             }
         }
 
-        if (late == 0)
+        if (lateCount == 0)
             return Features.Works;
-        if (late == Grants && primary.ReplicaCount is null)
+        if (lateCount == AttemptCount && primary.ReplicaCount is null)
             return Verdict.Unknown("No replica acknowledged an acquisition, but there might be none.", "Use ReplicaAcks only if the server has replicas.");
         return Verdict.Warning(
-            $"{late} of {Grants} acquisitions were not acknowledged by a replica in time. With ReplicaAcks, such acquisitions fail.",
+            $"{lateCount} of {AttemptCount} acquisitions were not acknowledged by a replica in time. With ReplicaAcks, such acquisitions fail.",
             "Use ReplicaAcks only with a replica that is near its primary and keeps up with it.");
     }
 
     // No provider with this option has used the prefix yet, so the server must behave as if it had lost the prefix's locks.
     public async Task RestartHoldOffAsync(CancellationToken cancellationToken)
     {
-        var mutex = sandbox.NewProvider(options => (options.RestartHoldOff, options.Ttl) = (HoldOff, HoldOff)).Mutex(sandbox.Lock("hold-off"));
+        var mutex = sandbox.CreateProvider(options => (options.RestartHoldOff, options.Ttl) = (HoldOff, HoldOff)).Mutex(sandbox.Lock("hold-off"));
         try
         {
-            await using var early = await Expect.GrantAsync(mutex, cancellationToken);
+            await using var early = await Expect.AcquiredAsync(mutex, cancellationToken);
             throw new InvalidOperationException("The server did not apply the restart hold-off.");
         }
-        catch (LockUnavailableException refusal) when (refusal.Message.Contains("grants nothing for another", StringComparison.Ordinal))
+        catch (LockUnavailableException rejection) when (rejection.Message.Contains("grants nothing for another", StringComparison.Ordinal))
         {
             // Wait 10% longer, because the server measures the time with its clock.
             await Task.Delay(HoldOff * 1.1, sandbox.Clock, cancellationToken);
         }
 
-        await using var lease = await Expect.GrantAsync(mutex, cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(mutex, cancellationToken);
     }
 }

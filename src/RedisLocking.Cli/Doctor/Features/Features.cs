@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Doctor;
 internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyList<Node> primaries, CancellationToken cancellationToken)
 {
     private const string Mutex = "mutex", Waiting = "waiting", Values = "values";
-    private const string AllowMoreTime = "Run this again with a longer --timeout.";
+    private const string TimeoutAdvice = "Run this again with a longer --timeout.";
 
     private readonly List<Check> _checks = [];
 
@@ -21,8 +21,8 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         var failover = new FailoverTrials(sandbox);
         var store = new StoreTrials(sandbox);
         await AddAsync(
-            Mutex, [], () => Verdict.OfNodesAsync(primaries, primary => TryAsync(cancel => locks.MutexAsync(primary, cancel), isEssential: true)));
-        await AddAsync(Waiting, [Mutex], () => JudgeAsync(new WaitingTrial(sandbox, client).RunAsync, isEssential: true));
+            Mutex, [], () => Verdict.CheckNodesAsync(primaries, primary => TryAsync(token => locks.MutexAsync(primary, token), isEssential: true)));
+        await AddAsync(Waiting, [Mutex], () => EvaluateAsync(new WaitingTrial(sandbox, client).RunAsync, isEssential: true));
         await AddAsync("read-write", [Mutex], () => TryAsync(locks.ReadWriteAsync));
         await AddAsync("semaphore", [Mutex], () => TryAsync(locks.SemaphoreAsync));
         await AddAsync("all-of", [Mutex], () => TryAsync(locks.AllOfAsync));
@@ -30,9 +30,9 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         await AddAsync("election", [Mutex], () => TryAsync(locks.ElectionAsync));
         await AddAsync("session", [Mutex], () => TryAsync(locks.SessionAsync));
         await AddAsync("administration", [Mutex], () => TryAsync(locks.AdministrationAsync, scans: true));
-        await AddAsync("answers", [Mutex], () => TryAsync(locks.AnswersAsync));
+        await AddAsync("answers", [Mutex], () => TryAsync(locks.StoredResponsesAsync));
         await AddAsync(
-            "replica-acks", [Mutex], () => Verdict.OfNodesAsync(primaries, primary => JudgeAsync(cancel => failover.ReplicaAcksAsync(primary, cancel))));
+            "replica-acks", [Mutex], () => Verdict.CheckNodesAsync(primaries, primary => EvaluateAsync(token => failover.ReplicaAcksAsync(primary, token))));
         await AddAsync("restart-hold-off", [Mutex], () => TryAsync(failover.RestartHoldOffAsync));
         await AddAsync(Values, [], () => TryAsync(store.ValuesAsync));
         await AddAsync("listing", [Values], () => TryAsync(store.ListingAsync, scans: true));
@@ -42,17 +42,17 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         return _checks;
     }
 
-    private async Task AddAsync(string id, string[] needs, Func<Task<Verdict>> check)
+    private async Task AddAsync(string id, string[] dependencies, Func<Task<Verdict>> check)
     {
-        var missing = _checks.Find(earlier => earlier.Status != Status.Ok && needs.Contains(earlier.Id, StringComparer.Ordinal));
-        var verdict = missing is null ? await check() : Verdict.Skipped($"Not tested, because the check '{missing.Id}' did not pass.");
-        _checks.Add(verdict.Of(id));
+        var failedDependency = _checks.Find(previous => previous.Status != Status.Ok && dependencies.Contains(previous.Id, StringComparer.Ordinal));
+        var verdict = failedDependency is null ? await check() : Verdict.Skipped($"Not tested, because the check '{failedDependency.Id}' did not pass.");
+        _checks.Add(verdict.ToCheck(id));
     }
 
-    private Task<Verdict> TryAsync(Func<CancellationToken, Task> trial, bool isEssential = false, bool scans = false) => JudgeAsync(
-        async cancel =>
+    private Task<Verdict> TryAsync(Func<CancellationToken, Task> trial, bool isEssential = false, bool scans = false) => EvaluateAsync(
+        async token =>
         {
-            await trial(cancel);
+            await trial(token);
             return Works;
         },
         isEssential, scans);
@@ -61,26 +61,26 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
     /// <param name="trial">Uses the feature.</param>
     /// <param name="isEssential">Whether every user needs the feature. An ACL can intentionally exclude the other features.</param>
     /// <param name="scans">Whether the feature scans all keys of the server.</param>
-    private async Task<Verdict> JudgeAsync(Func<CancellationToken, Task<Verdict>> trial, bool isEssential = false, bool scans = false)
+    private async Task<Verdict> EvaluateAsync(Func<CancellationToken, Task<Verdict>> trial, bool isEssential = false, bool scans = false)
     {
         cancellationToken.ThrowIfCancellationRequested();
 
         // Add a margin, because the hold-off test waits for a second regardless of the timeout.
-        var patience = sandbox.Patience + TimeSpan.FromSeconds(2);
-        using var tooLong = new CancellationTokenSource(patience, sandbox.Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, tooLong.Token);
+        var timeLimit = sandbox.CheckTimeout + TimeSpan.FromSeconds(2);
+        using var timeout = new CancellationTokenSource(timeLimit, sandbox.Clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
-            return await trial(either.Token);
+            return await trial(linked.Token);
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
             // If the server is unreachable, this throws. The feature isn't at fault, and every further test would only time out.
             await client.PingAsync();
-            if (!tooLong.IsCancellationRequested)
-                return TrialFailure.VerdictOf(error, isEssential);
-            var summary = $"The test did not complete within {DurationText.Rounded(patience)}.";
-            return scans ? Verdict.Unknown($"{summary} It scans all keys of the server.", AllowMoreTime) : Verdict.Failed(summary, AllowMoreTime);
+            if (!timeout.IsCancellationRequested)
+                return TrialFailure.ToVerdict(error, isEssential);
+            var summary = $"The test did not complete within {DurationText.Rounded(timeLimit)}.";
+            return scans ? Verdict.Unknown($"{summary} It scans all keys of the server.", TimeoutAdvice) : Verdict.Failed(summary, TimeoutAdvice);
         }
     }
 }

@@ -5,7 +5,7 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Tests each feature of the versioned store. A test throws if the feature doesn't work.</summary>
 internal sealed class StoreTrials(Sandbox sandbox)
 {
-    private static readonly TimeSpan ShortLife = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ShortTtl = TimeSpan.FromMilliseconds(20);
 
     private IVersionedStore Store => sandbox.Store;
 
@@ -32,12 +32,12 @@ internal sealed class StoreTrials(Sandbox sandbox)
     {
         var timed = sandbox.Entry("timed");
         var leased = sandbox.Entry("leased");
-        await Store.PutAsync(timed, 1, Lifetime.Of(ShortLife), cancellationToken);
-        await Task.Delay(2 * ShortLife, sandbox.Clock, cancellationToken);
+        await Store.PutAsync(timed, 1, Lifetime.Of(ShortTtl), cancellationToken);
+        await Task.Delay(2 * ShortTtl, sandbox.Clock, cancellationToken);
         Expect.That(await Store.GetAsync<int>(timed, cancellationToken) is null, "An entry outlived its TTL.");
 
         // In Redis Cluster, only the lock with the partition's name is in the same hash slot as the entries.
-        await using var lease = await Expect.GrantAsync(sandbox.One.Mutex(sandbox.Lock(Sandbox.Partition)), cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(sandbox.First.Mutex(sandbox.Lock(Sandbox.Partition)), cancellationToken);
         await Store.PutAsync(leased, 1, Lifetime.Of(lease), cancellationToken);
         Expect.That(await Store.GetAsync<int>(leased, cancellationToken) is not null, "An entry disappeared before its lease ended.");
         await Expect.ReleaseAsync(lease);

@@ -6,25 +6,25 @@ namespace RedisLocking.Cli.Doctor;
 internal static class TrialFailure
 {
     // The phrases that identify a cause in the library's exception messages. They must match those messages.
-    private static readonly (string Words, string Cure)[] Causes =
+    private static readonly (string Phrase, string Advice)[] Causes =
     [
-        ("Redis has reached its maxmemory", Memory.Cure),
-        ("the primary has fewer replicas than min-replicas-to-write", Replication.CureOfTooFew),
-        ("Redis cannot persist", Persistence.CureOfFailedWrites),
+        ("Redis has reached its maxmemory", MemoryCheck.Advice),
+        ("the primary has fewer replicas than min-replicas-to-write", ReplicationCheck.TooFewReplicasAdvice),
+        ("Redis cannot persist", PersistenceCheck.FailedWritesAdvice),
     ];
 
     /// <summary>Returns the verdict for an exception.</summary>
     /// <param name="error">The exception.</param>
     /// <param name="isEssential">Whether every user needs the feature. An ACL can intentionally exclude the other features.</param>
-    public static Verdict VerdictOf(Exception error, bool isEssential)
+    public static Verdict ToVerdict(Exception error, bool isEssential)
     {
         // The outer message adds only the name of a sandbox lock or entry, which means nothing to the user.
-        var why = (error.InnerException as StoreFailure ?? error).Message;
-        if (why.Contains("the Redis user lacks a permission", StringComparison.Ordinal))
-            return new Verdict(isEssential ? Status.Failed : Status.Warning, Sentence.Of(why.Split("; Redis answered")[0]), "See the check 'rights'.");
+        var message = (error.InnerException as StoreFailure ?? error).Message;
+        if (message.Contains("the Redis user lacks a permission", StringComparison.Ordinal))
+            return new Verdict(isEssential ? Status.Failed : Status.Warning, Sentence.From(message.Split("; Redis answered")[0]), "See the check 'rights'.");
 
-        return Array.Find(Causes, cause => why.Contains(cause.Words, StringComparison.Ordinal)) is ({ } words, var cure)
-            ? Verdict.Failed(Sentence.Of($"{words}, so writes are rejected"), cure)
-            : Verdict.Failed(Sentence.Of(why), "Check the server log. docs/redis.md lists the supported servers and settings.");
+        return Array.Find(Causes, cause => message.Contains(cause.Phrase, StringComparison.Ordinal)) is ({ } phrase, var advice)
+            ? Verdict.Failed(Sentence.From($"{phrase}, so writes are rejected"), advice)
+            : Verdict.Failed(Sentence.From(message), "Check the server log. docs/redis.md lists the supported servers and settings.");
     }
 }

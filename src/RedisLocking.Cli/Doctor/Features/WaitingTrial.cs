@@ -8,15 +8,15 @@ namespace RedisLocking.Cli.Doctor;
 /// </summary>
 internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly TaskCompletionSource _message = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public async Task<Verdict> RunAsync(CancellationToken cancellationToken)
     {
         var name = sandbox.Lock("waiting");
-        var channel = await ChannelOfWaiterAsync(name, cancellationToken);
-        var isListening = await client.RefusalOfAsync(
+        var channel = await GetWaiterChannelAsync(name, cancellationToken);
+        var isListening = await client.FindRejectionAsync(
             multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult())) is null;
         await HandOffAsync(name, cancellationToken);
         if (isListening)
@@ -31,23 +31,23 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
     }
 
     // The second-to-last segment of a lease ID identifies the channel of its provider.
-    private async Task<RedisChannel> ChannelOfWaiterAsync(LockName name, CancellationToken cancellationToken)
+    private async Task<RedisChannel> GetWaiterChannelAsync(LockName name, CancellationToken cancellationToken)
     {
-        await using var lease = await Expect.GrantAsync(sandbox.Other.Mutex(name), cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(sandbox.Second.Mutex(name), cancellationToken);
         await Expect.ReleaseAsync(lease);
         return RedisChannel.Literal(sandbox.Keys.WakeChannels + lease.LeaseId.Split('/')[^2]);
     }
 
     private async Task HandOffAsync(LockName name, CancellationToken cancellationToken)
     {
-        await using var held = await Expect.GrantAsync(sandbox.One.Mutex(name), cancellationToken);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var waiting = WaitAndReleaseAsync(name, over.Token);
+        await using var held = await Expect.AcquiredAsync(sandbox.First.Mutex(name), cancellationToken);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var waiting = WaitAndReleaseAsync(name, cancellation.Token);
         try
         {
             // The administration API could also detect the waiter, but it requires more permissions than waiting does.
-            while (!waiting.IsCompleted && !await client.RunAsync(multiplexer => multiplexer.GetDatabase().KeyExistsAsync(sandbox.Keys.Of(name).Queue)))
-                await Task.Delay(LookInterval, sandbox.Clock, cancellationToken);
+            while (!waiting.IsCompleted && !await client.RunAsync(multiplexer => multiplexer.GetDatabase().KeyExistsAsync(sandbox.Keys.ForLock(name).Queue)))
+                await Task.Delay(PollInterval, sandbox.Clock, cancellationToken);
 
             Expect.That(!waiting.IsCompletedSuccessfully, "A waiter acquired a lock that was held.");
             await Expect.ReleaseAsync(held);
@@ -55,14 +55,14 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
         }
         finally
         {
-            await over.CancelAsync();
+            await cancellation.CancelAsync();
             await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task WaitAndReleaseAsync(LockName name, CancellationToken cancellationToken)
     {
-        await using var lease = await sandbox.Other.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan, cancellationToken);
+        await using var lease = await sandbox.Second.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan, cancellationToken);
         await Expect.ReleaseAsync(lease);
     }
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Doctor;
 /// <param name="Nodes">The servers that were examined.</param>
 /// <param name="Checks">All checks, always in the same order.</param>
 /// <param name="LeftKeys">The keys of this run that are known to remain.</param>
-internal sealed record Diagnosis(string Setup, IReadOnlyList<NodeSeen> Nodes, IReadOnlyList<Check> Checks, IReadOnlyList<string> LeftKeys)
+internal sealed record Diagnosis(string Setup, IReadOnlyList<NodeView> Nodes, IReadOnlyList<Check> Checks, IReadOnlyList<string> LeftKeys)
 {
     /// <summary>Gets the worst status of all checks.</summary>
     [JsonPropertyOrder(-1)]
@@ -18,7 +18,7 @@ internal sealed record Diagnosis(string Setup, IReadOnlyList<NodeSeen> Nodes, IR
 internal sealed record Check(string Id, Status Status, string Summary, string? Advice);
 
 /// <summary>Represents a server. Its role is <c>primary</c> or <c>replica</c>, and its version is null if it doesn't report one.</summary>
-internal sealed record NodeSeen(string Address, string Role, string? Version);
+internal sealed record NodeView(string Address, string Role, string? Version);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(Diagnosis))]

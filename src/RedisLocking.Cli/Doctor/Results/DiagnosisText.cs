@@ -7,32 +7,32 @@ namespace RedisLocking.Cli.Doctor;
 internal static class DiagnosisText
 {
     /// <summary>Formats the diagnosis for a pipe: one line for each check, with the status, ID, summary and advice separated by tabs.</summary>
-    public static string Lines(Diagnosis diagnosis) =>
-        string.Join(Environment.NewLine, WorstFirst(diagnosis).Select(check => $"{Word(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}"));
+    public static string FormatLines(Diagnosis diagnosis) =>
+        string.Join(Environment.NewLine, WorstFirst(diagnosis).Select(check => $"{FormatStatus(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}"));
 
     /// <summary>Formats the diagnosis for a terminal. Checks with the same result share a row, so that all of them fit on one screen.</summary>
-    public static IRenderable Screen(Diagnosis diagnosis)
+    public static IRenderable Render(Diagnosis diagnosis)
     {
         var grid = new Grid().AddColumn(new GridColumn().NoWrap()).AddColumn();
-        foreach (var same in WorstFirst(diagnosis).GroupBy(check => (check.Status, check.Summary, check.Advice), check => check.Id))
+        foreach (var group in WorstFirst(diagnosis).GroupBy(check => (check.Status, check.Summary, check.Advice), check => check.Id))
         {
-            var (status, summary, advice) = same.Key;
-            var style = new Style(ColourOf(status), decoration: status > Status.Ok ? Decoration.Bold : Decoration.None);
-            var statusText = new Text(status == Status.Failed ? "FAILED" : Word(status), style);
-            grid.AddRow(statusText, new Paragraph($"{string.Join(", ", same)}: ", style).Append(summary));
+            var (status, summary, advice) = group.Key;
+            var style = new Style(GetColor(status), decoration: status > Status.Ok ? Decoration.Bold : Decoration.None);
+            var statusText = new Text(status == Status.Failed ? "FAILED" : FormatStatus(status), style);
+            grid.AddRow(statusText, new Paragraph($"{string.Join(", ", group)}: ", style).Append(summary));
             if (advice is not null)
                 grid.AddRow(Text.Empty, new Text($"-> {advice}"));
         }
 
-        var counts = WorstFirst(diagnosis).GroupBy(check => check.Status).Select(same => $"{Word(same.Key)}: {same.Count()}");
+        var counts = WorstFirst(diagnosis).GroupBy(check => check.Status).Select(group => $"{FormatStatus(group.Key)}: {group.Count()}");
         return new Rows(grid, Text.Empty, new Text(string.Join(", ", counts)));
     }
 
     private static IEnumerable<Check> WorstFirst(Diagnosis diagnosis) => diagnosis.Checks.OrderByDescending(check => check.Status);
 
-    private static string Word(Status status) => status.ToString().ToLowerInvariant();
+    private static string FormatStatus(Status status) => status.ToString().ToLowerInvariant();
 
-    private static Color ColourOf(Status status) => status switch
+    private static Color GetColor(Status status) => status switch
     {
         Status.Failed => Color.Red,
         Status.Warning or Status.Unknown => Color.Olive,

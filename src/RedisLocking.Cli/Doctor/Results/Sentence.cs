@@ -4,11 +4,11 @@ namespace RedisLocking.Cli.Doctor;
 internal static class Sentence
 {
     /// <summary>Converts a clause or an exception message to a sentence on one line.</summary>
-    public static string Of(string text)
+    public static string From(string text)
     {
         var line = string.Join(' ', text.Split(['\r', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).TrimEnd('.');
         return line.Length == 0 ? "" : $"{char.ToUpperInvariant(line[0])}{line[1..]}.";
     }
 
-    public static string Count(int count, string one, string several) => $"{count} {(count == 1 ? one : several)}";
+    public static string Count(int count, string singular, string plural) => $"{count} {(count == 1 ? singular : plural)}";
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.Cli.Doctor;
 /// <param name="Advice">What to change, or how to investigate.</param>
 internal sealed record Verdict(Status Status, string Summary, string? Advice = null)
 {
-    private const int MostNamedNodes = 3;
+    private const int MaxListedNodes = 3;
 
     public static Verdict Ok(string summary) => new(Status.Ok, summary);
 
@@ -19,30 +19,30 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
     public static Verdict Failed(string summary, string advice) => new(Status.Failed, summary, advice);
 
     /// <summary>Combines the verdicts of multiple nodes. If they differ, the result lists the problems with their nodes, worst first.</summary>
-    public static Verdict OfNodes(IEnumerable<(string Address, Verdict Verdict)> nodes)
+    public static Verdict Combine(IEnumerable<(string Address, Verdict Verdict)> nodes)
     {
         var groups = nodes.GroupBy(node => node.Verdict, node => node.Address).OrderByDescending(group => group.Key.Status).ToList();
-        if (groups is [var same])
-            return same.Key;
+        if (groups is [var only])
+            return only.Key;
 
         var worst = groups[0].Key.Status;
         var shown = groups.Where(group => group.Key.Status > Status.Ok || worst <= Status.Ok).ToList();
         var advice = shown.Select(group => group.Key.Advice).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
-        var summary = string.Join(' ', shown.Select(group => $"On {Name([.. group])}: {group.Key.Summary}"));
+        var summary = string.Join(' ', shown.Select(group => $"On {FormatNodes([.. group])}: {group.Key.Summary}"));
         return new(worst, summary, advice.Count == 0 ? null : string.Join(' ', advice));
     }
 
     /// <summary>Runs an asynchronous check on each node sequentially, and combines the verdicts.</summary>
-    public static async Task<Verdict> OfNodesAsync(IEnumerable<Node> nodes, Func<Node, Task<Verdict>> check)
+    public static async Task<Verdict> CheckNodesAsync(IEnumerable<Node> nodes, Func<Node, Task<Verdict>> check)
     {
         var verdicts = new List<(string, Verdict)>();
         foreach (var node in nodes)
             verdicts.Add((node.Address, await check(node)));
-        return OfNodes(verdicts);
+        return Combine(verdicts);
     }
 
-    public Check Of(string id) => new(id, Status, Summary, Advice);
+    public Check ToCheck(string id) => new(id, Status, Summary, Advice);
 
-    private static string Name(IReadOnlyList<string> nodes) =>
-        string.Join(", ", nodes.Take(MostNamedNodes)) + (nodes.Count > MostNamedNodes ? $" and {nodes.Count - MostNamedNodes} more" : "");
+    private static string FormatNodes(IReadOnlyList<string> nodes) =>
+        string.Join(", ", nodes.Take(MaxListedNodes)) + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
 }

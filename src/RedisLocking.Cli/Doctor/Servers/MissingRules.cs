@@ -1,13 +1,13 @@
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>Represents the result of testing one command on a primary.</summary>
-/// <param name="Of">The feature that needs the command.</param>
+/// <param name="Feature">The feature that needs the command.</param>
 /// <param name="Command">The name of the command.</param>
 /// <param name="Pattern">The ACL rule for the command's key or channel, or null if it has neither.</param>
 /// <param name="Missing">
 /// The ACL rule that Redis reported as missing, either the command's rule or <paramref name="Pattern"/>. Null if the command is allowed.
 /// </param>
-internal sealed record TriedCommand(Permissions Of, string Command, string? Pattern, string? Missing);
+internal sealed record TriedCommand(Permissions Feature, string Command, string? Pattern, string? Missing);
 
 /// <summary>
 /// Represents the ACL rules that the user lacks on one primary. Redis reports only the first missing rule of a command, so one rule can hide another.
@@ -15,35 +15,35 @@ internal sealed record TriedCommand(Permissions Of, string Command, string? Patt
 internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
 {
     // Only these commands prove that a pattern is fully allowed. The others succeed with only read or only write access to a key.
-    private static readonly string[] NeedWholePattern = ["eval", "evalsha", "zpopmin", "lpop", "subscribe", "publish"];
+    private static readonly string[] FullAccessCommands = ["eval", "evalsha", "zpopmin", "lpop", "subscribe", "publish"];
 
-    private readonly List<TriedCommand> _refused = [.. tried.Where(one => one.Missing is not null).DistinctBy(one => one.Missing, StringComparer.Ordinal)];
+    private readonly List<TriedCommand> _rejected = [.. tried.Where(result => result.Missing is not null).DistinctBy(result => result.Missing, StringComparer.Ordinal)];
 
-    public bool IsEmpty => _refused.Count == 0;
+    public bool IsEmpty => _rejected.Count == 0;
 
-    public bool AreEssential => _refused.Exists(one => one.Of.IsEssential);
+    public bool AreEssential => _rejected.Exists(result => result.Feature.IsEssential);
 
     /// <summary>Gets the rules that Redis reported as missing, grouped by purpose.</summary>
     public string Summary =>
         string.Join(
-            "; ", _refused.GroupBy(one => one.Of, one => one.Missing).Select(same => $"{string.Join(' ', same)} for {same.Key.Purpose}"));
+            "; ", _rejected.GroupBy(result => result.Feature, result => result.Missing).Select(group => $"{string.Join(' ', group)} for {group.Key.Purpose}"));
 
     /// <summary>Returns the ACL commands that add all missing rules, including the rules that another error has hidden.</summary>
-    public string Commands(string user)
+    public string GetAclCommands(string user)
     {
-        var rules = _refused.ConvertAll(one => one.Missing!);
+        var rules = _rejected.ConvertAll(result => result.Missing!);
 
         // The client doesn't send UNSUBSCRIBE if SUBSCRIBE was rejected, so it couldn't be tested.
-        if (tried.Any(one => one is { Command: "subscribe", Missing: not null }) && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
+        if (tried.Any(result => result is { Command: "subscribe", Missing: not null }) && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
             rules.Add("+unsubscribe");
 
         // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so these patterns get separate commands.
-        var allowed = tried.Where(one => one.Missing is null && NeedWholePattern.Contains(one.Command, StringComparer.Ordinal))
-            .Select(one => one.Pattern);
-        var hidden = tried.Where(one => one.Missing is not null).Select(one => one.Pattern).Except(allowed.Concat(rules), StringComparer.Ordinal)
+        var allowed = tried.Where(result => result.Missing is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
+            .Select(result => result.Pattern);
+        var hidden = tried.Where(result => result.Missing is not null).Select(result => result.Pattern).Except(allowed.Concat(rules), StringComparer.Ordinal)
             .OfType<string>().GroupBy(pattern => pattern.StartsWith('~') ? "allkeys" : "allchannels", StringComparer.Ordinal);
-        return string.Join("; ", hidden.Select(same => $"unless the user has {same.Key}, also: {SetUser(same)}").Prepend(SetUser(rules)));
+        return string.Join("; ", hidden.Select(group => $"unless the user has {group.Key}, also: {SetUser(group)}").Prepend(SetUser(rules)));
 
-        string SetUser(IEnumerable<string> some) => $"ACL SETUSER {user} {string.Join(' ', some)}";
+        string SetUser(IEnumerable<string> aclRules) => $"ACL SETUSER {user} {string.Join(' ', aclRules)}";
     }
 }

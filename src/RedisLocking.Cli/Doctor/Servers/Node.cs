@@ -24,7 +24,7 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
 
     public ClockOffset? Clock { get; init; }
 
-    public bool Answers => RoundTrips.Count > 0;
+    public bool IsResponding => RoundTrips.Count > 0;
 
     public string? Version
     {
@@ -40,19 +40,19 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
     public string? EvictionPolicy => Info.GetValueOrDefault("maxmemory_policy") ?? Settings.GetValueOrDefault("maxmemory-policy");
 
     /// <summary>Gets maxmemory in bytes, which is 0 if there is no limit.</summary>
-    public long? MemoryLimit => Number(Info.GetValueOrDefault("maxmemory") ?? Settings.GetValueOrDefault("maxmemory"));
+    public long? MemoryLimit => ParseNumber(Info.GetValueOrDefault("maxmemory") ?? Settings.GetValueOrDefault("maxmemory"));
 
-    public int? ReplicaCount => (int?)Number(Info.GetValueOrDefault("connected_slaves"));
+    public int? ReplicaCount => (int?)ParseNumber(Info.GetValueOrDefault("connected_slaves"));
 
     /// <summary>Gets the fields of each replica, from lines such as <c>slave0:ip=10.0.0.2,port=6379,state=online</c>.</summary>
     public IEnumerable<IReadOnlyDictionary<string, string>> Replicas =>
         Enumerable.Range(0, ReplicaCount ?? 0).Select(number => Info.GetValueOrDefault($"slave{number}")).OfType<string>()
-            .Select(line => Pairs(line.Split(','), '='));
+            .Select(line => ParsePairs(line.Split(','), '='));
 
-    public static long? Number(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+    public static long? ParseNumber(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     /// <summary>Reads the address of a server from the fields that a primary or a Sentinel lists for it.</summary>
-    public static EndPoint? EndPointOf(IReadOnlyDictionary<string, string> fields)
+    public static EndPoint? ParseEndPoint(IReadOnlyDictionary<string, string> fields)
     {
         var host = fields.GetValueOrDefault("ip", "");
         var port = fields.GetValueOrDefault("port");
@@ -60,7 +60,7 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
     }
 
     /// <summary>Parses name-value pairs. Parts without the separator are skipped.</summary>
-    public static IReadOnlyDictionary<string, string> Pairs(IEnumerable<string> parts, char separator) =>
+    public static IReadOnlyDictionary<string, string> ParsePairs(IEnumerable<string> parts, char separator) =>
         parts.Select(part => part.Split(separator, 2)).Where(pair => pair.Length == 2)
             .DistinctBy(pair => pair[0], StringComparer.Ordinal).ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
 }

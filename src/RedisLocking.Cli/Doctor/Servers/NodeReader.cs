@@ -5,8 +5,8 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Reads the state and settings of one server, without changing anything.</summary>
 internal sealed class NodeReader(IServer server, DoctorClient client)
 {
-    private const int Pings = 11;
-    private const int ClockReadings = 3;
+    private const int PingCount = 11;
+    private const int ClockReadingCount = 3;
 
     private static readonly string[] SettingNames =
         ["maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "min-replicas-to-write", "min-replicas-max-lag"];
@@ -34,7 +34,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
     {
         // The first ping is discarded, because it includes JIT compilation.
         var times = new List<TimeSpan>();
-        for (var call = 0; call <= Pings; call++)
+        for (var call = 0; call <= PingCount; call++)
             times.Add(await server.PingAsync().WaitAsync(client.Timeout, client.Clock));
         return [.. times.Skip(1).Order()];
     }
@@ -42,22 +42,22 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
     private async Task<ClockOffset?> ReadClockAsync()
     {
         var readings = new List<ClockOffset>();
-        while (readings.Count < ClockReadings && await UnlessRefusedAsync(ReadOnceAsync) is { } reading)
+        while (readings.Count < ClockReadingCount && await TryQueryAsync(ReadOnceAsync) is { } reading)
             readings.Add(reading);
         return readings.Count == 0 ? null : readings.MinBy(reading => reading.Error);
 
         async Task<ClockOffset?> ReadOnceAsync()
         {
-            var sent = client.Clock.GetUtcNow();
-            var began = client.Clock.GetTimestamp();
+            var sentAt = client.Clock.GetUtcNow();
+            var startedAt = client.Clock.GetTimestamp();
             var time = await server.TimeAsync();
-            var half = client.Clock.GetElapsedTime(began) / 2;
-            return new ClockOffset(time - (sent + half).UtcDateTime, half);
+            var half = client.Clock.GetElapsedTime(startedAt) / 2;
+            return new ClockOffset(time - (sentAt + half).UtcDateTime, half);
         }
     }
 
     private async Task<IReadOnlyDictionary<string, string>> ReadInfoAsync() =>
-        Node.Pairs((await UnlessRefusedAsync(() => server.InfoRawAsync()) ?? "").Split('\n', StringSplitOptions.TrimEntries), ':');
+        Node.ParsePairs((await TryQueryAsync(() => server.InfoRawAsync()) ?? "").Split('\n', StringSplitOptions.TrimEntries), ':');
 
     // Before Redis 7, CONFIG GET accepts only one name.
     private async Task<Dictionary<string, string>> ReadSettingsAsync()
@@ -65,20 +65,20 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         var settings = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var name in SettingNames)
         {
-            if (await UnlessRefusedAsync(() => server.ConfigGetAsync(name)) is [var setting])
+            if (await TryQueryAsync(() => server.ConfigGetAsync(name)) is [var setting])
                 settings[name] = setting.Value;
         }
 
         return settings;
     }
 
-    private async Task<T?> UnlessRefusedAsync<T>(Func<Task<T>> ask)
+    private async Task<T?> TryQueryAsync<T>(Func<Task<T>> query)
     {
         try
         {
-            return await ask().WaitAsync(client.Timeout, client.Clock);
+            return await query().WaitAsync(client.Timeout, client.Clock);
         }
-        catch (Exception error) when (DoctorClient.IsRefusal(error))
+        catch (Exception error) when (DoctorClient.IsRejection(error))
         {
             return default;
         }

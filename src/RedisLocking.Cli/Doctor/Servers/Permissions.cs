@@ -22,17 +22,17 @@ internal sealed record Permissions(string Purpose, string Commands)
             "versioned values",
             "hget KEY 0, hmget KEY 0, hset KEY 0 0 0, zcard KEY, zrangebyscore KEY 0 0, scan 0 match PATTERN count 1, zlexcount KEY - +, zrangebylex KEY - +, "
             + "rpush KEY 0, lindex KEY 0, llen KEY, lrange KEY 0 0, ltrim KEY 0 0, lpop KEY, xadd KEY 0-0 0 0, xdel KEY 0, xrange KEY - +, "
-            + "unlink KEY, publish CHANNEL 0") { IsOfStore = true },
+            + "unlink KEY, publish CHANNEL 0") { IsForStore = true },
     ];
 
     /// <summary>Gets a value indicating whether every lock requires the commands.</summary>
     public bool IsEssential { get; init; }
 
-    public bool IsOfStore { get; init; }
+    public bool IsForStore { get; init; }
 
     /// <summary>Gets a value indicating whether only a primary with replicas needs the commands.</summary>
     public bool NeedsReplicas { get; init; }
 
     /// <summary>Gets each command as its name followed by its arguments.</summary>
-    public IEnumerable<string[]> Trials => Commands.Split(", ").Select(command => command.Split(' '));
+    public IEnumerable<string[]> TestCommands => Commands.Split(", ").Select(command => command.Split(' '));
 }

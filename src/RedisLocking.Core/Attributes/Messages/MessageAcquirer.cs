@@ -70,7 +70,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 }
             }
 
-            (held ??= []).Add(SharedLease.Of(lease, LockAccess.Of(Policy), $"Request {settings.Type.FullName}"));
+            (held ??= []).Add(SharedLease.Create(lease, LockAccess.From(Policy), $"Request {settings.Type.FullName}"));
         }
 
         return held;
@@ -97,7 +97,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
                 if (attempt.Lease is null)
                     return attempt;
-                leases.AddRange(attempt.Lease.Singles().Select(single => kept?.Keep(single, Policy) ?? single));
+                leases.AddRange(attempt.Lease.Flatten().Select(single => kept?.Keep(single, Policy) ?? single));
             }
 
             // In the order of the names, like a lease of all of them together.

@@ -43,7 +43,7 @@ internal sealed class RequestNames(ValueRules rules)
         if (_respelled is null || all.Parts.Count < 2)
             return all;
 
-        ILockLease[] current = [.. all.Singles().Where(part => _all.IndexOf(part.Name) < _current).OrderBy(part => _all.IndexOf(part.Name))];
+        ILockLease[] current = [.. all.Flatten().Where(part => _all.IndexOf(part.Name) < _current).OrderBy(part => _all.IndexOf(part.Name))];
         return current is [var only] ? only : new JointLease(current);
     }
 

@@ -83,7 +83,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     {
         foreach (var request in RunningRequest.OfFlow())
         {
-            if (request.Transaction?.Find(work) is { } open && lease.Singles().FirstOrDefault(open.IsGuardedBy) is { } guard)
+            if (request.Transaction?.Find(work) is { } open && lease.Flatten().FirstOrDefault(open.IsGuardedBy) is { } guard)
                 throw new LockHeldByFlowException(guard.Name, "It guards an open transaction of another scope. Send the fenced request in that scope.");
         }
     }

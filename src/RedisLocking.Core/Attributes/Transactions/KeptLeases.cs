@@ -52,7 +52,7 @@ internal sealed class KeptLeases
         {
             if (_hasEnded)
                 return single;
-            _kept.Add(new Kept(single, LockAccess.Of(policy)));
+            _kept.Add(new Kept(single, LockAccess.From(policy)));
             return _kept[^1].Lend();
         }
     }
@@ -61,12 +61,12 @@ internal sealed class KeptLeases
     /// <remarks>A lease with a MinHold is never lent, because each request must count against the rate.</remarks>
     public async ValueTask<ILockLease?> TryBorrowAsync(LockName name, LockPolicy policy)
     {
-        var wanted = LockAccess.Of(policy);
+        var wanted = LockAccess.From(policy);
         List<Kept> inTheWay;
         lock (_gate)
         {
             var free = _kept.FindAll(kept => kept.IsFree && kept.Lease.Name == name && kept.Access.Permits == wanted.Permits);
-            if (free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.Of(kept.Lease).Excludes(wanted)) is { } serving)
+            if (free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.From(kept.Lease).Excludes(wanted)) is { } serving)
                 return serving.Lend();
 
             inTheWay = free.FindAll(kept => (kept.Access.Mode == LockMode.Exclusive) == (wanted.Mode == LockMode.Exclusive));
@@ -84,7 +84,7 @@ internal sealed class KeptLeases
     public void LendToFlow()
     {
         lock (_gate)
-            _kept.ForEach(static kept => FlowLeases.Lend(kept.Lease));
+            _kept.ForEach(static kept => FlowLeases.AddToFlow(kept.Lease));
     }
 
     /// <summary>Call it when the transaction has ended. A lease that is still borrowed is released when it is given back.</summary>

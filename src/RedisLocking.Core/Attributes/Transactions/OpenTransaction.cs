@@ -60,7 +60,7 @@ internal sealed class OpenTransaction
     public async Task DependOnAsync(ILockLease lease, bool guards, CancellationToken cancellationToken)
     {
         ThrowIfFailed();
-        var singles = lease.Singles();
+        var singles = lease.Flatten();
         _leases.AddRange(singles.Except(_leases).ToArray());
         if (!guards || singles.All(IsGuardedBy))
             return;

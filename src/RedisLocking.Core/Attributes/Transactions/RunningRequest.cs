@@ -144,7 +144,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         Names = names;
         Lease = Lease is null || added is null ? Lease ?? added : new JointLease([Lease, added]);
         if (Lease is { } all)
-            (LeaseOfHandler, Parts) = (names.ForHandler(all), all.Parts is { Count: > 1 } ? all.Singles() : all.Parts);
+            (LeaseOfHandler, Parts) = (names.ForHandler(all), all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts);
         if (added is not null && _hasStarted)
             Transactions?.NoteStart(this);
     }

@@ -13,10 +13,10 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 internal sealed class RecentDeadlocks
 {
     // A victim is aborted up to a second before the other waits time out, and the last search can be older than that.
-    private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetentionPeriod = TimeSpan.FromSeconds(3);
 
     // The maximum time between aborting a victim and the timeout of the wait that made its cycle due.
-    private static readonly TimeSpan HandOver = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HandoffPeriod = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private volatile Dictionary<LockName, BlockedLock> _blocked = [];
@@ -36,11 +36,11 @@ internal sealed class RecentDeadlocks
 
         lock (_gate)
         {
-            var blocked = _blocked.Where(one => now - one.Value.Seen <= Remembered).ToDictionary();
+            var blocked = _blocked.Where(pair => now - pair.Value.DetectedAt <= RetentionPeriod).ToDictionary();
             foreach (var (name, (cycle, holders)) in WaitGraph.FindBlockedLocks(waits, cycles))
                 blocked[name] = new BlockedLock(cycle, holders, recordTime, now);
 
-            var freed = _freed.Where(one => now - one.Value <= HandOver && blocked.ContainsKey(one.Key)).ToDictionary();
+            var freed = _freed.Where(pair => now - pair.Value <= HandoffPeriod && blocked.ContainsKey(pair.Key)).ToDictionary();
             foreach (var cycle in cycles.Where(cycle => cycle.IsLate))
                 freed[cycle.FreedByVictim] = cycle.Due > recordTime ? now + (cycle.Due - recordTime) : now;
             _blocked = blocked;
@@ -55,23 +55,23 @@ internal sealed class RecentDeadlocks
     /// <param name="retryAfter">The suggested delay before a retry.</param>
     /// <param name="now">The current time.</param>
     public LockDeadlockException? ExplainTimeout(LockName name, int permits, TimeSpan waited, TimeSpan? retryAfter, TimeSpan now) =>
-        _blocked.TryGetValue(name, out var blocked) && blocked.Holders >= permits && now - blocked.Seen <= Remembered
+        _blocked.TryGetValue(name, out var blocked) && blocked.Holders >= permits && now - blocked.DetectedAt <= RetentionPeriod
             ? new LockDeadlockException(name, waited, blocked.Cycle.ToWaits(blocked.RecordTime), retryAfter)
             : null;
 
     /// <summary>Determines whether a victim was just aborted, so that the other waits in its cycle might be about to time out.</summary>
-    public bool IsHandingOver(TimeSpan now) => _freed is { Count: > 0 } freed && freed.Values.Any(ended => IsHandingOver(ended, now));
+    public bool IsInHandoff(TimeSpan now) => _freed is { Count: > 0 } freed && freed.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
 
     /// <summary>
     /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow
     /// acquired the lock instead of them because it was first in the queue. If its next wait recreates the cycle, that wait must be the
     /// victim, or no caller would ever finish.
     /// </summary>
-    public bool MustGiveWay(FlowRules rules, TimeSpan now) =>
-        !rules.HasQuickVictims && IsHandingOver(now)
-        && Array.Exists(FlowLeases.Of(rules), lease => _freed.TryGetValue(lease.Name, out var ended) && IsHandingOver(ended, now));
+    public bool MustYield(FlowRules rules, TimeSpan now) =>
+        !rules.HasQuickVictims && IsInHandoff(now)
+        && Array.Exists(FlowLeases.GetHeld(rules), lease => _freed.TryGetValue(lease.Name, out var abortedAt) && IsInHandoff(abortedAt, now));
 
-    private static bool IsHandingOver(TimeSpan victimEnded, TimeSpan now) => victimEnded <= now && now - victimEnded <= HandOver;
+    private static bool IsInHandoff(TimeSpan abortedAt, TimeSpan now) => abortedAt <= now && now - abortedAt <= HandoffPeriod;
 
-    private sealed record BlockedLock(WaitCycle Cycle, int Holders, TimeSpan RecordTime, TimeSpan Seen);
+    private sealed record BlockedLock(WaitCycle Cycle, int Holders, TimeSpan RecordTime, TimeSpan DetectedAt);
 }

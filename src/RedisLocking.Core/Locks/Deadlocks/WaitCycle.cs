@@ -11,7 +11,7 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// <param name="waits">The waits, starting with the victim. Each waits for a lock that the next one holds.</param>
 internal sealed class WaitCycle(WaitRecord[] waits)
 {
-    private static readonly TimeSpan WithoutLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DelayWithoutTimeout = TimeSpan.FromSeconds(30);
 
     // Reports are refreshed four times within this period. An older report might be a delayed duplicate, or its process might have crashed.
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
@@ -31,7 +31,7 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     /// one of their waits is due immediately, as with a quick victim.
     /// </summary>
     public TimeSpan Due { get; } = Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late)
-        ? waits.Min(wait => wait.Due) ?? waits.Max(wait => wait.Since) + WithoutLimit
+        ? waits.Min(wait => wait.Due) ?? waits.Max(wait => wait.Since) + DelayWithoutTimeout
         : waits.Max(wait => wait.Since);
 
     public bool IsDue(TimeSpan now) => now >= Due && Array.TrueForAll(waits, wait => wait.Confirmed >= Due - MaxReportAge);

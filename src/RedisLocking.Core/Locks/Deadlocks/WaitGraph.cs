@@ -9,7 +9,7 @@ internal sealed class WaitGraph
     private WaitGraph(List<WaitRecord> waits)
     {
         _waits = waits;
-        _holders = waits.SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold)).ToLookup(one => one.hold.Name, one => (one.wait, one.hold.Token));
+        _holders = waits.SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold)).ToLookup(pair => pair.hold.Name, pair => (pair.wait, pair.hold.Token));
     }
 
     /// <summary>
@@ -25,14 +25,14 @@ internal sealed class WaitGraph
         var byAge = graph._waits.OrderBy(wait => wait.Since).ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal).ThenBy(wait => wait.Id.Number).ToList();
 
         // Processes of the second release abort these waits regardless of what this process decides, so their cycles need no other victim.
-        var ended = byAge.Exists(wait => wait.Rule == VictimRule.Youngest)
-            ? graph.AddInOrder(byAge, isEnded: _ => true).Select(cycle => cycle.Victim).Where(wait => wait.Rule == VictimRule.Youngest)
+        var aborted = byAge.Exists(wait => wait.Rule == VictimRule.Youngest)
+            ? graph.AddInOrder(byAge, isAborted: _ => true).Select(cycle => cycle.Victim).Where(wait => wait.Rule == VictimRule.Youngest)
             : [];
 
         // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail. The sort is stable.
-        var inOrder = byAge.Except(ended).OrderBy(wait => wait.Rule).ThenBy(wait => wait.IsTry)
+        var inOrder = byAge.Except(aborted).OrderBy(wait => wait.Rule).ThenBy(wait => wait.IsTry)
             .ThenByDescending(wait => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue);
-        return graph.AddInOrder(inOrder, isEnded: cycle => cycle.IsDue(now));
+        return graph.AddInOrder(inOrder, isAborted: cycle => cycle.IsDue(now));
     }
 
     /// <summary>
@@ -68,15 +68,15 @@ internal sealed class WaitGraph
         while (true)
         {
             var wanted = graph._waits.Select(wait => wait.Name).ToHashSet();
-            var left = graph._waits.FindAll(wait => wait.Holds.Any(hold => wanted.Contains(hold.Name)) && graph.IsBlocked(wait));
-            if (left.Count == graph._waits.Count)
+            var remaining = graph._waits.FindAll(wait => wait.Holds.Any(hold => wanted.Contains(hold.Name)) && graph.IsBlocked(wait));
+            if (remaining.Count == graph._waits.Count)
                 return graph;
-            graph = new WaitGraph(left);
+            graph = new WaitGraph(remaining);
         }
     }
 
     /// <summary>Adds the waits in order, and returns the cycle that each one completes. A victim that is aborted doesn't block later waits.</summary>
-    private List<WaitCycle> AddInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isEnded)
+    private List<WaitCycle> AddInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isAborted)
     {
         HashSet<WaitRecord> survivors = [];
         List<WaitCycle> cycles = [];
@@ -86,7 +86,7 @@ internal sealed class WaitGraph
             if (FindDeadlock(wait, survivors) is not { } cycle)
                 continue;
             cycles.Add(cycle);
-            if (isEnded(cycle))
+            if (isAborted(cycle))
                 survivors.Remove(wait);
         }
 
@@ -94,9 +94,9 @@ internal sealed class WaitGraph
     }
 
     /// <summary>Returns a cycle that contains the victim and whose waits all existed at the same moment, or null if there is none.</summary>
-    private WaitCycle? FindDeadlock(WaitRecord victim, HashSet<WaitRecord> among)
+    private WaitCycle? FindDeadlock(WaitRecord victim, HashSet<WaitRecord> candidates)
     {
-        var reached = Reach(victim, among);
+        var reached = FindReachable(victim, candidates);
         if (!reached.Contains(victim))
             return null;
 
@@ -112,7 +112,7 @@ internal sealed class WaitGraph
     }
 
     /// <summary>Returns the waits that block the specified wait, directly or transitively.</summary>
-    private HashSet<WaitRecord> Reach(WaitRecord start, HashSet<WaitRecord> among)
+    private HashSet<WaitRecord> FindReachable(WaitRecord start, HashSet<WaitRecord> candidates)
     {
         HashSet<WaitRecord> reached = [];
         HashSet<LockName> seen = [start.Name];
@@ -121,7 +121,7 @@ internal sealed class WaitGraph
         {
             foreach (var (holder, _) in _holders[name])
             {
-                if (!among.Contains(holder) || !reached.Add(holder))
+                if (!candidates.Contains(holder) || !reached.Add(holder))
                     continue;
                 if (seen.Add(holder.Name))
                     wanted.Enqueue(holder.Name);
@@ -132,10 +132,10 @@ internal sealed class WaitGraph
     }
 
     // Tasks that share a lease count as one holder.
-    private bool IsBlocked(WaitRecord wait) => BlockersOf(wait).DistinctBy(holder => holder.Token).Skip(wait.Permits - 1).Any();
+    private bool IsBlocked(WaitRecord wait) => GetBlockers(wait).DistinctBy(holder => holder.Token).Skip(wait.Permits - 1).Any();
 
     // A reader is also blocked by other readers, because it's queued only if a writer ahead of it waits for them.
-    private IEnumerable<(WaitRecord Wait, long Token)> BlockersOf(WaitRecord wait) =>
+    private IEnumerable<(WaitRecord Wait, long Token)> GetBlockers(WaitRecord wait) =>
         wait.IsUpgrade ? _holders[wait.Name].Where(holder => !wait.Holds.Contains((wait.Name, holder.Token))) : _holders[wait.Name];
 
     /// <summary>Returns a shortest cycle that starts with the specified wait, or null if there is none.</summary>
@@ -145,7 +145,7 @@ internal sealed class WaitGraph
         var paths = new Queue<WaitRecord[]>([[start]]);
         while (paths.TryDequeue(out var path))
         {
-            foreach (var (next, _) in BlockersOf(path[^1]))
+            foreach (var (next, _) in GetBlockers(path[^1]))
             {
                 if (next == start)
                     return path;

@@ -29,10 +29,10 @@ internal sealed record DetachedGrant(
     private const int VerifierBytes = 16;
 
     /// <summary>Gets the ID of the lease in the store.</summary>
-    public string LeaseId => string.Create(CultureInfo.InvariantCulture, $"{IdBeforeToken(Name, Owner, Ttl, MinHold, Secret.Span)}{Token.Value}{Kind}");
+    public string LeaseId => string.Create(CultureInfo.InvariantCulture, $"{CreateIdPrefix(Name, Owner, Ttl, MinHold, Secret.Span)}{Token.Value}{Kind}");
 
     /// <summary>Gets the number of permits that a semaphore had when the lease was detached, or 1 for other locks.</summary>
-    public int Permits => KindSuffix.PermitsOf(Kind) ?? 1;
+    public int Permits => KindSuffix.ParsePermits(Kind) ?? 1;
 
     /// <summary>Gets a value indicating whether the lease is the leadership of an election.</summary>
     public bool IsLeadership => Kind == KindSuffix.Election;
@@ -43,11 +43,11 @@ internal sealed record DetachedGrant(
     public static byte[] NewSecret() => RandomNumberGenerator.GetBytes(SecretBytes);
 
     /// <summary>Returns the part of the ID before the token. The store appends the token.</summary>
-    public static string IdBeforeToken(LockName name, string? owner, TimeSpan ttl, TimeSpan? minHold, ReadOnlySpan<byte> secret)
+    public static string CreateIdPrefix(LockName name, string? owner, TimeSpan ttl, TimeSpan? minHold, ReadOnlySpan<byte> secret)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        byte[] version = minHold is { } least
-            ? [.. "RedisLocking lease handle 2"u8, .. BitConverter.GetBytes(least.Ticks)]
+        byte[] version = minHold is { } minHoldTime
+            ? [.. "RedisLocking lease handle 2"u8, .. BitConverter.GetBytes(minHoldTime.Ticks)]
             : [.. "RedisLocking lease handle 1"u8];
         SHA256.HashData([.. version, .. secret, .. BitConverter.GetBytes(ttl.Ticks), .. Encoding.UTF8.GetBytes(name.Value)], hash);
         var verifier = Convert.ToHexStringLower(hash[..VerifierBytes]);

@@ -10,12 +10,12 @@ internal static class DetachedTtl
     }
 
     /// <exception cref="ArgumentOutOfRangeException">A different TTL was specified for a lease that must retain the TTL of its handle.</exception>
-    public static void ThrowIfGivenAgain(TimeSpan? ttl, TimeSpan own)
+    public static void ThrowIfDifferent(TimeSpan? ttl, TimeSpan handleTtl)
     {
-        if (ttl is { } given && given != own)
+        if (ttl is { } given && given != handleTtl)
         {
             throw new ArgumentOutOfRangeException(
-                nameof(ttl), ttl, $"The lease came from a handle and keeps its TTL of {own}. Do not specify a different TTL.");
+                nameof(ttl), ttl, $"The lease came from a handle and keeps its TTL of {handleTtl}. Do not specify a different TTL.");
         }
     }
 }

@@ -38,7 +38,7 @@ internal static class HandleText
             }
         }
 
-        bytes.Write(Checksum(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
+        bytes.Write(ComputeChecksum(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         return new LeaseHandle(Base64Url.EncodeToString(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
     }
 
@@ -52,16 +52,16 @@ internal static class HandleText
         {
             var bytes = Base64Url.DecodeFromChars(handle.Value);
             var hasValidChecksum = bytes.Length > ChecksumBytes
-                && Checksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes));
+                && ComputeChecksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes));
             if (hasValidChecksum)
                 return Read(bytes.AsMemory(0, bytes.Length - ChecksumBytes));
         }
-        catch (Exception malformed) when (malformed is FormatException or IOException or ArgumentException or OverflowException)
+        catch (Exception exception) when (exception is FormatException or IOException or ArgumentException or OverflowException)
         {
-            throw Unreadable(malformed);
+            throw CreateInvalidHandleException(exception);
         }
 
-        throw Unreadable(inner: null);
+        throw CreateInvalidHandleException(inner: null);
     }
 
     /// <summary>Determines whether the handle is valid and contains a minimum hold time, which the first two releases reject.</summary>
@@ -108,9 +108,9 @@ internal static class HandleText
             : throw new FormatException("The handle contains an unknown kind of lock.");
     }
 
-    private static ReadOnlySpan<byte> Checksum(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, ChecksumBytes);
+    private static ReadOnlySpan<byte> ComputeChecksum(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, ChecksumBytes);
 
-    private static ArgumentException Unreadable(Exception? inner) => new(
+    private static ArgumentException CreateInvalidHandleException(Exception? inner) => new(
         "This is not a lease handle of this version, or it was truncated or altered. Pass the text that DetachAsync returned without changes.",
         "handle",
         inner);

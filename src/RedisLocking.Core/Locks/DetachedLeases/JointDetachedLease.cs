@@ -19,15 +19,15 @@ internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : 
 
     public async ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default)
     {
-        var left = await ForAllAsync(part => part.CheckAsync(cancellationToken)).ConfigureAwait(false);
-        return left.Contains(null) ? null : left.Min();
+        var remainingTimes = await ForAllAsync(part => part.CheckAsync(cancellationToken)).ConfigureAwait(false);
+        return remainingTimes.Contains(null) ? null : remainingTimes.Min();
     }
 
     public async ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default) =>
         (await ForAllAsync(part => part.RenewAsync(cancellationToken)).ConfigureAwait(false)).All(renewed => renewed);
 
     public async ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default) =>
-        (await ForAllAsync(part => part.ReleaseAsync(cancellationToken)).ConfigureAwait(false)).All(ours => ours);
+        (await ForAllAsync(part => part.ReleaseAsync(cancellationToken)).ConfigureAwait(false)).All(wasHeld => wasHeld);
 
     public async ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default)
     {
@@ -42,15 +42,15 @@ internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : 
         {
             // Return the leases that were already attached to the handle.
             foreach (var lease in held)
-                await LeaveAsync(lease).ConfigureAwait(false);
+                await ReturnToHandleAsync(lease).ConfigureAwait(false);
             throw;
         }
     }
 
-    private async Task<T[]> ForAllAsync<T>(Func<IDetachedLease, ValueTask<T>> ask) =>
-        await Task.WhenAll(parts.Select(part => ask(part).AsTask())).ConfigureAwait(false);
+    private async Task<T[]> ForAllAsync<T>(Func<IDetachedLease, ValueTask<T>> operation) =>
+        await Task.WhenAll(parts.Select(part => operation(part).AsTask())).ConfigureAwait(false);
 
-    private static async ValueTask LeaveAsync(ILockLease lease)
+    private static async ValueTask ReturnToHandleAsync(ILockLease lease)
     {
         try
         {

@@ -22,7 +22,7 @@ internal static class KindSuffix
     public static string Semaphore(int permits) => string.Create(CultureInfo.InvariantCulture, $"{SemaphoreLetter}{permits}");
 
     /// <summary>Returns the number of permits of a semaphore, or null for other kinds.</summary>
-    public static int? PermitsOf(string suffix)
+    public static int? ParsePermits(string suffix)
     {
         if (!suffix.StartsWith(SemaphoreLetter) || !int.TryParse(suffix.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out var permits))
             return null;
@@ -30,10 +30,10 @@ internal static class KindSuffix
     }
 
     /// <summary>Determines whether a detached lease can have this suffix.</summary>
-    public static bool IsValid(string suffix) => suffix is Mutex or Election or Reader or Writer || PermitsOf(suffix) is not null;
+    public static bool IsValid(string suffix) => suffix is Mutex or Election or Reader or Writer || ParsePermits(suffix) is not null;
 
     /// <summary>Returns the kind of lock that a lease ID belongs to.</summary>
-    public static LockType TypeOf(string leaseId) => LetterOf(leaseId) switch
+    public static LockType GetLockType(string leaseId) => GetLetter(leaseId) switch
     {
         Reader or Writer or Upgrade => LockType.ReadWrite,
         [SemaphoreLetter] => LockType.Semaphore,
@@ -42,7 +42,7 @@ internal static class KindSuffix
     };
 
     /// <summary>Returns the mode of a lease of a reader-writer lock, or null for other kinds.</summary>
-    public static LockMode? ModeOf(string leaseId) => LetterOf(leaseId) switch
+    public static LockMode? GetMode(string leaseId) => GetLetter(leaseId) switch
     {
         Reader => LockMode.Read,
         Writer or Upgrade => LockMode.Write,
@@ -50,12 +50,12 @@ internal static class KindSuffix
     };
 
     /// <summary>Returns the number of permits that the holder of a lease ID requested, or 1 if the lock isn't a semaphore.</summary>
-    public static int PermitsOfId(string leaseId) => PermitsOf(SuffixOf(leaseId).ToString()) ?? 1;
+    public static int GetPermits(string leaseId) => ParsePermits(GetSuffix(leaseId).ToString()) ?? 1;
 
-    private static ReadOnlySpan<char> LetterOf(string leaseId) => SuffixOf(leaseId) is { IsEmpty: false } suffix ? suffix[..1] : "";
+    private static ReadOnlySpan<char> GetLetter(string leaseId) => GetSuffix(leaseId) is { IsEmpty: false } suffix ? suffix[..1] : "";
 
     // Returns the text after the digits of the sequence number.
-    private static ReadOnlySpan<char> SuffixOf(string leaseId)
+    private static ReadOnlySpan<char> GetSuffix(string leaseId)
     {
         var sequence = leaseId.AsSpan(leaseId.LastIndexOf('/') + 1);
         var letter = sequence.IndexOfAnyExceptInRange('0', '9');

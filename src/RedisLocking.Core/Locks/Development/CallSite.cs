@@ -6,51 +6,51 @@ namespace RedisLocking.Core.Locks.Development;
 /// <summary>Finds the application code that made a call: the first stack frame outside this library and the framework.</summary>
 internal static class CallSite
 {
-    private static readonly string[] Ours =
+    private static readonly string[] LibraryAssemblies =
     [
         "RedisLocking", "RedisLocking.Abstractions", "RedisLocking.Core", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.MediatR", "MediatR",
         "RedisLocking.DistributedLock", "DistributedLock.Core", "RedisLocking.RedLock", "RedisLocking.Testing",
     ];
 
-    private static readonly SearchValues<char> Identifier = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    private static readonly SearchValues<char> IdentifierCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
 
     /// <summary>Returns the name of the calling method, with its file and line if debug symbols are available.</summary>
-    public static string Here()
+    public static string Capture()
     {
         var trace = new StackTrace(skipFrames: 1, fNeedFileInfo: true);
         for (var index = 0; index < trace.FrameCount; index++)
         {
-            if (trace.GetFrame(index) is { } frame && DiagnosticMethodInfo.Create(frame) is { } method && IsApplications(method))
-                return frame.GetFileName() is { } file ? $"{Name(method)} ({file}:{frame.GetFileLineNumber()})" : Name(method);
+            if (trace.GetFrame(index) is { } frame && DiagnosticMethodInfo.Create(frame) is { } method && IsApplicationCode(method))
+                return frame.GetFileName() is { } file ? $"{GetDisplayName(method)} ({file}:{frame.GetFileLineNumber()})" : GetDisplayName(method);
         }
 
         return "framework code";
     }
 
-    private static bool IsApplications(DiagnosticMethodInfo method)
+    private static bool IsApplicationCode(DiagnosticMethodInfo method)
     {
         var assembly = method.DeclaringAssemblyName?.Split(',')[0] ?? "";
-        return !Ours.Contains(assembly)
+        return !LibraryAssemblies.Contains(assembly)
             && !assembly.StartsWith("System.", StringComparison.Ordinal)
             && !assembly.StartsWith("Microsoft.", StringComparison.Ordinal);
     }
 
     // The compiler names an async method Type+<Method>d__3.MoveNext, and a lambda Type+<>c.<Method>b__0.
-    private static string Name(DiagnosticMethodInfo method)
+    private static string GetDisplayName(DiagnosticMethodInfo method)
     {
         var type = method.DeclaringTypeName ?? "";
         var generated = type.IndexOf("+<", StringComparison.Ordinal);
-        var written = generated < 0 ? type : type[..generated];
+        var sourceType = generated < 0 ? type : type[..generated];
         var generatedName = (generated < 0 ? "" : type[generated..]) + method.Name;
-        return $"{written}.{Between(generatedName) ?? method.Name}";
+        return $"{sourceType}.{FindSourceMethodName(generatedName) ?? method.Name}";
     }
 
-    private static string? Between(string generated)
+    private static string? FindSourceMethodName(string generated)
     {
         for (var open = generated.IndexOf('<'); open >= 0; open = generated.IndexOf('<', open + 1))
         {
             var name = generated.AsSpan(open + 1);
-            var length = name.IndexOfAnyExcept(Identifier);
+            var length = name.IndexOfAnyExcept(IdentifierCharacters);
             if (length > 0 && name[length] == '>') // A closure, <>c, has empty brackets.
                 return name[..length].ToString();
         }

@@ -9,6 +9,6 @@ namespace RedisLocking.Core.Locks.Development;
 /// </summary>
 internal static class DevelopmentHost
 {
-    public static bool Runs(IServiceProvider services) =>
+    public static bool IsDevelopment(IServiceProvider services) =>
         string.Equals(services.GetService<IConfiguration>()?["environment"], "Development", StringComparison.OrdinalIgnoreCase);
 }

@@ -12,19 +12,19 @@ namespace RedisLocking.Core.Locks.Development;
 /// </param>
 internal sealed class FlowWatch(Action<LockName, LockName, string, string> report)
 {
-    private const int MostOrders = 1024;
+    private const int MaxOrders = 1024;
 
     // A field in each lease would also use memory outside of development.
     private readonly ConditionalWeakTable<ILockLease, string> _sites = [];
     private readonly Lock _gate = new();
-    private readonly Dictionary<(LockName Held, LockName Asked), string> _orders = [];
+    private readonly Dictionary<(LockName Held, LockName Requested), string> _orders = [];
 
     /// <summary>Records that a caller with these leases will wait for these locks.</summary>
     public void RecordRequest(IEnumerable<ILockLease> leases, IEnumerable<LockName> names, string site)
     {
         foreach (var (held, name) in leases.SelectMany(_ => names, (lease, name) => (lease.Name, name)))
         {
-            if (held != name && Note(held, name, site) is { } opposite)
+            if (held != name && RecordOrder(held, name, site) is { } opposite)
                 report(held, name, site, opposite);
         }
     }
@@ -42,21 +42,21 @@ internal sealed class FlowWatch(Action<LockName, LockName, string, string> repor
     }
 
     /// <summary>Returns the call site at which the application acquired the lease.</summary>
-    public string SiteOf(ILockLease lease) => _sites.TryGetValue(lease, out var site) ? site : "framework code";
+    public string GetCallSite(ILockLease lease) => _sites.TryGetValue(lease, out var site) ? site : "framework code";
 
     // Returns the call site of the opposite order the first time that both orders have been seen; otherwise, null.
-    private string? Note(LockName held, LockName asked, string site)
+    private string? RecordOrder(LockName held, LockName requested, string site)
     {
         lock (_gate)
         {
-            if (_orders.ContainsKey((held, asked)))
+            if (_orders.ContainsKey((held, requested)))
                 return null;
             // The limit keeps many different names from filling the memory. After the list is cleared, a pair may be
             // reported again.
-            if (_orders.Count >= MostOrders)
+            if (_orders.Count >= MaxOrders)
                 _orders.Clear();
-            _orders.Add((held, asked), site);
-            return _orders.GetValueOrDefault((asked, held));
+            _orders.Add((held, requested), site);
+            return _orders.GetValueOrDefault((requested, held));
         }
     }
 }

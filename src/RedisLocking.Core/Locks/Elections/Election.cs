@@ -7,28 +7,28 @@ namespace RedisLocking.Core.Locks.Elections;
 internal abstract class Election(LockName name) : IElection
 {
     private readonly Lock _gate = new();
-    private bool _campaigns;
+    private bool _isCampaigning;
     private LockLease? _leadership;
 
     public LockName Name => name;
 
     public ValueTask<ILeadership> CampaignAsync(string value, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
-        Enter();
+        LeaderValue.Validate(value);
+        StartCampaign();
         return RunCampaignAsync(value, Timeout.InfiniteTimeSpan, cancellationToken)!;
     }
 
     public ValueTask<ILeadership?> TryCampaignAsync(string value, TimeSpan wait, CancellationToken cancellationToken = default)
     {
-        LeaderValue.Checked(value);
+        LeaderValue.Validate(value);
         if (wait < TimeSpan.Zero && wait != Timeout.InfiniteTimeSpan)
         {
             throw new ArgumentOutOfRangeException(
                 nameof(wait), wait, $"The wait for the leadership of election '{name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
         }
 
-        Enter();
+        StartCampaign();
         return RunCampaignAsync(value, wait, cancellationToken);
     }
 
@@ -58,16 +58,16 @@ internal abstract class Election(LockName name) : IElection
             lock (_gate)
             {
                 _leadership = leadership;
-                _campaigns = false;
+                _isCampaigning = false;
             }
         }
     }
 
-    private void Enter()
+    private void StartCampaign()
     {
         lock (_gate)
         {
-            if (_campaigns)
+            if (_isCampaigning)
             {
                 throw new InvalidOperationException(
                     $"This candidate of election '{name}' is already campaigning. Call Election() again to create another candidate.");
@@ -80,7 +80,7 @@ internal abstract class Election(LockName name) : IElection
                     + "Resign first, or call Election() again to create another candidate.");
             }
 
-            _campaigns = true;
+            _isCampaigning = true;
         }
     }
 }

@@ -4,7 +4,7 @@ internal static class ElectionOptions
 {
     /// <summary>Validates and returns the options of an election.</summary>
     /// <exception cref="NotSupportedException">An option that applies only to locks is set.</exception>
-    public static LeaseOptions? Checked(LockName name, LeaseOptions? options) => options switch
+    public static LeaseOptions? Validate(LockName name, LeaseOptions? options) => options switch
     {
         { MinHold.Ticks: > 0 } =>
             throw new NotSupportedException(

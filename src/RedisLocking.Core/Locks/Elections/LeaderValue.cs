@@ -8,7 +8,7 @@ internal static class LeaderValue
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <exception cref="ArgumentException">The value is too long or not valid Unicode. The message does not include the value.</exception>
-    public static string Checked(string value)
+    public static string Validate(string value)
     {
         ArgumentNullException.ThrowIfNull(value);
         int bytes;
@@ -16,9 +16,9 @@ internal static class LeaderValue
         {
             bytes = StrictUtf8.GetByteCount(value);
         }
-        catch (EncoderFallbackException half)
+        catch (EncoderFallbackException exception)
         {
-            throw new ArgumentException($"A leader's value must be valid Unicode; it has an unpaired surrogate at index {half.Index}.", nameof(value), half);
+            throw new ArgumentException($"A leader's value must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.", nameof(value), exception);
         }
 
         return bytes <= IElection.MaxValueBytes

@@ -35,7 +35,7 @@ internal sealed class LeadershipSequence
 
     /// <summary>Processes the state that was read, and returns the change to report, or null if there is none.</summary>
     /// <param name="current">The current leader, or null if there is none.</param>
-    public LeadershipChange? Look(Proclamation? current)
+    public LeadershipChange? Update(Proclamation? current)
     {
         if (current is not null && _newest is { } newest)
         {

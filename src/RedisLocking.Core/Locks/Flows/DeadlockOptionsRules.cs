@@ -4,7 +4,7 @@ namespace RedisLocking.Core.Locks.Flows;
 internal static class DeadlockOptionsRules
 {
     /// <summary>Returns an error message that identifies the invalid option, or null if all options are valid.</summary>
-    public static string? FindMistake(DeadlockOptions? options)
+    public static string? Validate(DeadlockOptions? options)
     {
         if (options is null)
             return "Deadlocks is null; to disable deadlock detection, set Deadlocks.Detect to false.";
@@ -12,9 +12,9 @@ internal static class DeadlockOptionsRules
             return $"Deadlocks.SearchAfter is {options.SearchAfter}; it must be between 10 ms and 1 h.";
         if (options.Order is not { } order || order.Any(string.IsNullOrEmpty) || order.Distinct(StringComparer.Ordinal).Count() != order.Count)
             return "Deadlocks.Order must contain distinct, non-empty lock name prefixes.";
-        return FindMistake(options.Recursion, nameof(options.Recursion)) ?? FindMistake(options.OutOfOrder, nameof(options.OutOfOrder));
+        return Validate(options.Recursion, nameof(options.Recursion)) ?? Validate(options.OutOfOrder, nameof(options.OutOfOrder));
     }
 
-    private static string? FindMistake(LockRuleAction? action, string option) =>
+    private static string? Validate(LockRuleAction? action, string option) =>
         action is { } set && !Enum.IsDefined(set) ? $"Deadlocks.{option} is {set}; it must be Allow, Log or Refuse." : null;
 }

@@ -19,17 +19,17 @@ internal sealed class FlowEntry
     private static readonly AsyncLocal<FlowEntry?> Latest = new();
 
     private volatile ILockLease? _lease;
-    private FlowEntry? _earlier;
+    private FlowEntry? _previous;
 
-    private FlowEntry(FlowEntry? earlier) => _earlier = earlier;
+    private FlowEntry(FlowEntry? previous) => _previous = previous;
 
     /// <summary>Gets a value indicating whether the current flow holds a lease that it has acquired.</summary>
     public static bool HasLeases => FirstHeld(Latest.Value) is not null;
 
     /// <summary>Returns the leases of the current flow, the latest first. A lease of multiple locks is returned as its parts.</summary>
-    public static IEnumerable<ILockLease> Leases()
+    public static IEnumerable<ILockLease> GetLeases()
     {
-        for (var entry = FirstHeld(Latest.Value); entry is not null; entry = FirstHeld(entry._earlier))
+        for (var entry = FirstHeld(Latest.Value); entry is not null; entry = FirstHeld(entry._previous))
         {
             foreach (var lease in entry._lease!.Parts is { Count: > 0 } parts ? parts : [entry._lease])
                 yield return lease;
@@ -43,23 +43,23 @@ internal sealed class FlowEntry
     /// </param>
     public static FlowEntry Add(DistributedLock? passedOn = null)
     {
-        var earlier = FirstHeld(Latest.Value);
+        var previous = FirstHeld(Latest.Value);
         var count = 0;
-        for (var entry = earlier; entry is not null; entry = entry._earlier)
+        for (var entry = previous; entry is not null; entry = entry._previous)
         {
             // Other flows can read or shorten the list concurrently. That's safe, because a lease that is no longer held never becomes held
             // again.
-            entry._earlier = FirstHeld(entry._earlier);
+            entry._previous = FirstHeld(entry._previous);
             count++;
             if (passedOn is not null && Holds(entry._lease, passedOn))
             {
-                earlier = entry._earlier;
+                previous = entry._previous;
                 count = 0;
             }
         }
 
         // If the list is full, drop its latest entry. Removing an older entry would also remove it from the flows that share it.
-        return Latest.Value = new FlowEntry(count < MaxEntries ? earlier : earlier!._earlier);
+        return Latest.Value = new FlowEntry(count < MaxEntries ? previous : previous!._previous);
     }
 
     /// <summary>Records the result of the request.</summary>
@@ -77,7 +77,7 @@ internal sealed class FlowEntry
     private static FlowEntry? FirstHeld(FlowEntry? entry)
     {
         while (entry is not null && !Holds(entry._lease, wanted: null))
-            entry = entry._earlier;
+            entry = entry._previous;
         return entry;
     }
 

@@ -11,14 +11,14 @@ internal static class FlowLeases
     public static bool Any => FlowEntry.HasLeases || Scopes.Lease is not null;
 
     /// <summary>Returns the leases of the current async flow that belong to the provider with the specified rules.</summary>
-    public static LockLease[] Of(FlowRules rules) =>
-        Any ? [.. FlowEntry.Leases().Concat(Scopes.Leases).OfType<LockLease>().Where(lease => lease.Rules == rules && lease.IsHeld).Distinct()] : [];
+    public static LockLease[] GetHeld(FlowRules rules) =>
+        Any ? [.. FlowEntry.GetLeases().Concat(Scopes.Leases).OfType<LockLease>().Where(lease => lease.Rules == rules && lease.IsHeld).Distinct()] : [];
 
     /// <summary>Returns the leases that the async flow of a captured execution context holds from the provider with the specified rules.</summary>
-    public static LockLease[] Of(FlowRules rules, ExecutionContext flow)
+    public static LockLease[] GetHeld(FlowRules rules, ExecutionContext flow)
     {
         LockLease[] leases = [];
-        ExecutionContext.Run(flow, _ => leases = Of(rules), null);
+        ExecutionContext.Run(flow, _ => leases = GetHeld(rules), null);
         return leases;
     }
 
@@ -26,20 +26,20 @@ internal static class FlowLeases
     public static LockLease? FindScoped(DistributedLock wanted) => Scopes.Find(wanted.Name) is null ? null : FindAmongScopes(wanted);
 
     /// <summary>Adds the lease to the current async flow until the calling <c>async</c> method returns.</summary>
-    public static void Lend(ILockLease lease) => Scopes.Enter(lease);
+    public static void AddToFlow(ILockLease lease) => Scopes.Enter(lease);
 
     /// <summary>
     /// Adds the inner lease of each of a wrapping provider's leases to the current async flow, so that the wrapped provider knows what a
     /// waiter holds.
     /// </summary>
-    public static void LendInner<TLease>(FlowRules rules, Func<TLease, ILockLease> inner)
+    public static void AddInnerToFlow<TLease>(FlowRules rules, Func<TLease, ILockLease> inner)
         where TLease : LockLease
     {
-        foreach (var lease in Of(rules))
-            Lend(inner((TLease)lease));
+        foreach (var lease in GetHeld(rules))
+            AddToFlow(inner((TLease)lease));
     }
 
     // The innermost lease of that name may be a shared one, or belong to another provider.
     private static LockLease? FindAmongScopes(DistributedLock wanted) =>
-        Scopes.Leases.SelectMany(HeldLeaseExtensions.Singles).OfType<LockLease>().FirstOrDefault(wanted.IsLockOf);
+        Scopes.Leases.SelectMany(HeldLeaseExtensions.Flatten).OfType<LockLease>().FirstOrDefault(wanted.IsLockOf);
 }

@@ -59,18 +59,18 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     public void CheckRecursion(DistributedLock requested, TimeSpan wait)
     {
         if (FlowLeases.FindScoped(requested) is { IsLive: true } scoped)
-            throw HeldByFlow(scoped);
+            throw CreateHeldByFlowException(scoped);
         if ((_recursion == LockRuleAction.Allow && !requested.SharesHeld) || !FlowEntry.HasLeases)
             return;
-        if (Array.Find(FlowLeases.Of(this), requested.IsLockOf) is not { IsLive: true } held)
+        if (Array.Find(FlowLeases.GetHeld(this), requested.IsLockOf) is not { IsLive: true } held)
             return;
 
         if (_recursion == LockRuleAction.Refuse)
-            throw HeldByFlow(held);
+            throw CreateHeldByFlowException(held);
         if (requested.SharesHeld)
             logger.CannotShare(held.Name);
         else if (wait != TimeSpan.Zero)
-            logger.RequestedAgain(held.Name, CallSite.Here(), watch?.SiteOf(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
+            logger.RequestedAgain(held.Name, CallSite.Capture(), watch?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
     }
 
     /// <summary>Checks the order of the locks. A request that does not wait cannot deadlock, so it may have any order.</summary>
@@ -79,14 +79,14 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     {
         if (_outOfOrder == LockRuleAction.Allow || wait == TimeSpan.Zero)
             return;
-        if (_order.FindViolation(FlowLeases.Of(this).Select(lease => lease.Name), requested.Names) is not var (name, held))
+        if (_order.FindViolation(FlowLeases.GetHeld(this).Select(lease => lease.Name), requested.Names) is not var (name, held))
             return;
 
         if (_outOfOrder == LockRuleAction.Refuse)
             throw new LockOrderException(name, held);
-        logger.OutOfOrder(name, held, CallSite.Here());
+        logger.OutOfOrder(name, held, CallSite.Capture());
     }
 
-    private LockHeldByFlowException HeldByFlow(LockLease held) =>
-        new(held.Name, watch is null ? null : $"It was acquired at {watch.SiteOf(held)} and requested again at {CallSite.Here()}.");
+    private LockHeldByFlowException CreateHeldByFlowException(LockLease held) =>
+        new(held.Name, watch is null ? null : $"It was acquired at {watch.GetCallSite(held)} and requested again at {CallSite.Capture()}.");
 }

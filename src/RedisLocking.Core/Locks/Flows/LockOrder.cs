@@ -23,23 +23,23 @@ internal sealed class LockOrder(string[] prefixes) : IComparer<LockName>
 
     public int Compare(LockName? x, LockName? y)
     {
-        var byPosition = PlaceOf(x!).CompareTo(PlaceOf(y!));
+        var byPosition = GetPosition(x!).CompareTo(GetPosition(y!));
         return byPosition != 0 ? byPosition : NameOrder.Compare(x!.Value, y!.Value);
     }
 
-    private int PlaceOf(LockName name)
+    private int GetPosition(LockName name)
     {
-        var place = prefixes.Length;
+        var position = prefixes.Length;
         var length = 0;
         for (var index = 0; index < prefixes.Length; index++)
         {
             if (prefixes[index].Length > length && name.Value.StartsWith(prefixes[index], StringComparison.Ordinal))
             {
-                place = index;
+                position = index;
                 length = prefixes[index].Length;
             }
         }
 
-        return place;
+        return position;
     }
 }

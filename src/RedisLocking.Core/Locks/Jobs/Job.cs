@@ -14,13 +14,13 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     public LockName Name => mutex.Name;
 
-    private JobScheduler Scheduler => _options.Scheduler ?? JobSchedulers.OfProcess;
+    private JobScheduler Scheduler => _options.Scheduler ?? JobSchedulers.ProcessDefault;
 
     /// <summary>
     /// Gets a value indicating whether to warn about other applications that use the same job name. The host of a cron job reads the record
     /// and logs a separate warning that refers to its options.
     /// </summary>
-    private bool WarnsOfOthers => logger is not null && Scheduler.Schedule is null;
+    private bool WarnsAboutOtherApplications => logger is not null && Scheduler.Schedule is null;
 
     public Task<JobOutcome> RunOnceAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
@@ -43,9 +43,9 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
             // An instance that is late must not wait for the run of a later occurrence.
             var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
             Occurrences.ThrowIfUnset(occurrence, Name, status);
-            if (status.OutcomeOf(occurrence) is { } settled)
+            if (status.GetFinalOutcome(occurrence) is { } settled)
             {
-                WarnIfTaken(occurrence, status);
+                WarnIfStartedByOtherApplication(occurrence, status);
                 return settled;
             }
         }
@@ -68,20 +68,20 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
             // The store determined the outcome while the lease was still held.
         }
 
-        if (outcome != JobOutcome.Completed && WarnsOfOthers)
+        if (outcome != JobOutcome.Completed && WarnsAboutOtherApplications)
         {
             var latestStatus = await TryReadAsync(cancellationToken).ConfigureAwait(false);
             if (latestStatus is not null)
-                WarnIfTaken(occurrence, latestStatus);
+                WarnIfStartedByOtherApplication(occurrence, latestStatus);
         }
 
         return outcome;
     }
 
-    private void WarnIfTaken(DateTimeOffset occurrence, JobStatus status)
+    private void WarnIfStartedByOtherApplication(DateTimeOffset occurrence, JobStatus status)
     {
-        if (WarnsOfOthers && status.LastStarted >= occurrence && status.StartedBy is { } other && !other.IsSameApplication(Scheduler))
-            logger?.JobIsTaken(Name, JobSchedulers.NameOf(Scheduler), occurrence, JobSchedulers.NameOf(other));
+        if (WarnsAboutOtherApplications && status.LastStarted >= occurrence && status.StartedBy is { } other && !other.IsSameApplication(Scheduler))
+            logger?.JobIsTaken(Name, JobSchedulers.GetDisplayName(Scheduler), occurrence, JobSchedulers.GetDisplayName(other));
     }
 
     private async Task<JobStatus?> TryReadAsync(CancellationToken cancellationToken)
@@ -99,16 +99,16 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
     private async Task<JobOutcome> AttemptAsync(ILockLease lease, DateTimeOffset occurrence, Func<JobRun, Task> work, CancellationToken cancellationToken)
     {
         // The start isn't cancelable, because the store could count the attempt without this method being able to revert it.
-        var held = JobLease.Of(lease);
+        var jobLease = JobLease.From(lease);
         var ttl = lease.Ttl ?? LeaseOptions.DefaultTtl;
-        var start = await JobStep.RepeatAsync(
-            () => records.BeginAsync(held, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
+        var start = await JobStep.RetryAsync(
+            () => records.BeginAsync(jobLease, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
             .ConfigureAwait(false);
-        if (start.Refusal is { } refusal)
+        if (start.Rejection is { } rejection)
         {
             // Otherwise, each waiting instance in turn would hold the mutex for its MinHold and delay the next occurrence.
             LockLease.MarkUnused(lease);
-            return refusal;
+            return rejection;
         }
 
         var hasStarted = false;
@@ -124,13 +124,13 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
             // Don't count the attempt, or a rolling deployment could use up the attempts of a long job. Any exception is caught, because
             // database drivers report cancellation with their own exception types.
             LockLease.MarkUnused(lease);
-            await CancelAsync(held, start.Attempt).ConfigureAwait(false);
+            await CancelAsync(jobLease, start.Attempt).ConfigureAwait(false);
             throw;
         }
 
         lease.ThrowIfLost();
-        var completed = await JobStep.RepeatAsync(
-            () => records.CompleteAsync(held, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
+        var completed = await JobStep.RetryAsync(
+            () => records.CompleteAsync(jobLease, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
             .ConfigureAwait(false);
         if (completed)
             return JobOutcome.Completed;

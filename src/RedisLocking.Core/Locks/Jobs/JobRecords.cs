@@ -9,11 +9,11 @@ internal static class JobRecords
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(400);
 
     /// <exception cref="NotSupportedException">The provider doesn't support jobs.</exception>
-    public static IJobRecords Of(ILockProvider locks) =>
-        ProviderFeatures.Of(locks).Jobs ?? throw new NotSupportedException($"{locks.GetType().Name} does not support jobs.");
+    public static IJobRecords From(ILockProvider locks) =>
+        ProviderFeatures.From(locks).Jobs ?? throw new NotSupportedException($"{locks.GetType().Name} does not support jobs.");
 
     /// <summary>Returns the outcome of an occurrence that will never run again, or null if it can still run.</summary>
-    public static JobOutcome? OutcomeOf(this JobStatus status, DateTimeOffset occurrence)
+    public static JobOutcome? GetFinalOutcome(this JobStatus status, DateTimeOffset occurrence)
     {
         if (occurrence == status.LastCompleted)
             return JobOutcome.AlreadyCompleted;

@@ -10,25 +10,25 @@ internal static class JobSchedulers
     /// The scheduler for a caller that doesn't specify one. Like a generic host, it uses the name of the entry assembly as the application
     /// name.
     /// </summary>
-    public static readonly JobScheduler OfProcess = new(Label(Assembly.GetEntryAssembly()?.GetName().Name) ?? "unnamed");
+    public static readonly JobScheduler ProcessDefault = new(Sanitize(Assembly.GetEntryAssembly()?.GetName().Name) ?? "unnamed");
 
     /// <summary>
     /// Converts a string to a valid scheduler value, or returns null if it's blank. The string is sanitized instead of rejected, because
     /// the user didn't choose it for a job.
     /// </summary>
-    public static string? Label(string? text)
+    public static string? Sanitize(string? text)
     {
         var runes = (text ?? "").EnumerateRunes().Take(JobScheduler.MaxLength / 2);
         var printable = string.Concat(runes.Where(static rune => !System.Text.Rune.IsControl(rune)));
         return string.IsNullOrWhiteSpace(printable) ? null : printable.Trim();
     }
 
-    public static bool IsSameApplication(this JobScheduler one, JobScheduler other) =>
-        one.Application == other.Application
-        && (one.Environment is null || other.Environment is null || one.Environment.Equals(other.Environment, StringComparison.OrdinalIgnoreCase));
+    public static bool IsSameApplication(this JobScheduler scheduler, JobScheduler other) =>
+        scheduler.Application == other.Application
+        && (scheduler.Environment is null || other.Environment is null || scheduler.Environment.Equals(other.Environment, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Formats the application and its environment for a message.</summary>
-    public static string NameOf(JobScheduler scheduler) =>
+    public static string GetDisplayName(JobScheduler scheduler) =>
         scheduler.Environment is null ? $"'{scheduler.Application}'" : $"'{scheduler.Application}' ({scheduler.Environment})";
 
     /// <summary>Formats a scheduler for the job record, with one line for each property.</summary>
@@ -39,8 +39,8 @@ internal static class JobSchedulers
     {
         if (text?.Split('\n') is not [{ Length: > 0 } application, var environment, var schedule, ..])
             return null;
-        return new JobScheduler(application) { Environment = Line(environment), Schedule = Line(schedule) };
+        return new JobScheduler(application) { Environment = NullIfEmpty(environment), Schedule = NullIfEmpty(schedule) };
     }
 
-    private static string? Line(string text) => text.Length == 0 ? null : text;
+    private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
 }

@@ -6,26 +6,26 @@ namespace RedisLocking.Core.Locks.Jobs;
 /// </summary>
 internal static class JobStep
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// Retries <paramref name="step"/> until the store responds, <paramref name="patience"/> elapses, or <paramref name="stop"/> is
+    /// Retries <paramref name="step"/> until the store responds, <paramref name="timeout"/> elapses, or <paramref name="cancellationToken"/> is
     /// canceled.
     /// </summary>
     /// <returns>The result of the step.</returns>
     /// <exception cref="LockUnavailableException">The store did not respond, so it is unknown whether the record has changed.</exception>
-    public static async Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience, TimeProvider time, CancellationToken stop)
+    public static async Task<T> RetryAsync<T>(Func<Task<T>> step, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         while (true)
         {
             try
             {
                 return await step().ConfigureAwait(false);
             }
-            catch (LockUnavailableException failure) when (!failure.IsOtherKind && !stop.IsCancellationRequested && time.GetElapsedTime(began) < patience)
+            catch (LockUnavailableException failure) when (!failure.IsOtherKind && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout)
             {
-                await Task.Delay(RetryPause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

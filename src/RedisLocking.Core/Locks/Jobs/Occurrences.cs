@@ -10,7 +10,7 @@ internal static class Occurrences
     /// The maximum time by which an occurrence can be ahead of the store's clock. Without a limit, one instance with an incorrect date
     /// would make all other instances skip the job until that date.
     /// </summary>
-    public static readonly TimeSpan MostAhead = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan MaxAhead = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// Throws if the time is invalid. A fraction of a second indicates that the caller used the current time, which would give each
@@ -44,13 +44,13 @@ internal static class Occurrences
         }
     }
 
-    public static ArgumentOutOfRangeException Settled(DateTimeOffset occurrence, LockName job) => new(nameof(occurrence), string.Create(
+    public static ArgumentOutOfRangeException CreateAlreadySettledException(DateTimeOffset occurrence, LockName job) => new(nameof(occurrence), string.Create(
         CultureInfo.InvariantCulture,
         $"Job '{job}' cannot be completed for {occurrence:u}, because another lease has completed that occurrence, or a later one has started. "
         + $"The lease still holds the lock. Complete the occurrence that it started."));
 
-    public static ArgumentOutOfRangeException TooFarAhead(DateTimeOffset occurrence, LockName job, DateTimeOffset now) => new(nameof(occurrence), string.Create(
+    public static ArgumentOutOfRangeException CreateTooFarAheadException(DateTimeOffset occurrence, LockName job, DateTimeOffset now) => new(nameof(occurrence), string.Create(
         CultureInfo.InvariantCulture,
         $"The occurrence of job '{job}' is {occurrence:u}, but the store's time is {now:u}. "
-        + $"It may be at most {MostAhead.TotalMinutes} minutes ahead, because all earlier occurrences would be skipped. Check the clocks and the time zone."));
+        + $"It may be at most {MaxAhead.TotalMinutes} minutes ahead, because all earlier occurrences would be skipped. Check the clocks and the time zone."));
 }

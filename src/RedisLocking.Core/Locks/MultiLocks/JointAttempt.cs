@@ -7,14 +7,14 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 /// the name of the lock that wasn't available.
 /// </summary>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Refused, TimeSpan? RetryAfter)
+internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? ConflictingName, TimeSpan? RetryAfter)
 {
     /// <summary>Gets the deadlock that caused the conflict, or null.</summary>
     public LockDeadlockException? Deadlock { get; init; }
 
     public static JointAttempt Granted(ILockLease[] leases) => new(leases, null, null);
 
-    public static JointAttempt Conflict(LockName refused, TimeSpan? retryAfter) => new(null, refused, retryAfter);
+    public static JointAttempt Conflict(LockName conflictingName, TimeSpan? retryAfter) => new(null, conflictingName, retryAfter);
 
     /// <summary>Returns one lease for all locks. On a conflict, returns null or throws, as <paramref name="onConflict"/> specifies.</summary>
     /// <param name="order">The indexes of the locks in acquisition order.</param>
@@ -26,7 +26,7 @@ internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Ref
     public ILockLease? ToLease(int[] order, TimeSpan wait, OnConflict onConflict)
     {
         if (Leases is not { } leases)
-            return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(Refused!, wait, RetryAfter);
+            return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(ConflictingName!, wait, RetryAfter);
 
         // A shared part isn't a LockLease, so it retains the minimum hold time of its outer call.
         foreach (var lease in leases)

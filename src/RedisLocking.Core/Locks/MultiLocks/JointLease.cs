@@ -39,14 +39,14 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
 
     public bool ReleasesInBackground => Array.TrueForAll(_parts, static part => part is IBackgroundReleasable { ReleasesInBackground: true });
 
-    public CancellationToken Lost => Link(ref _lost, static part => part.Lost).Token;
+    public CancellationToken Lost => GetOrCreateLink(ref _lost, static part => part.Lost).Token;
 
     public bool IsReplaced => Array.Exists(_parts, static part => part is IReplaceableLease { IsReplaced: true });
 
     public ILockLease Latest => IsReplaced ? new JointLease(Array.ConvertAll(_parts, HeldLeaseExtensions.Latest), _order) : this;
 
     public CancellationToken LostWithReplacements => Array.Exists(_parts, static part => part is IReadWriteLease)
-        ? Link(ref _lostWithReplacements, HeldLeaseExtensions.LostWithReplacements).Token
+        ? GetOrCreateLink(ref _lostWithReplacements, HeldLeaseExtensions.LostWithReplacements).Token
         : Lost;
 
     public void ThrowIfLost()
@@ -61,33 +61,33 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         UnlinkShared();
 
         // Send all releases before awaiting any reply, so that they share a round trip and one failure doesn't prevent the others.
-        var allOurs = true;
-        List<Task<bool>>? unanswered = null;
+        var allWereHeld = true;
+        List<Task<bool>>? pending = null;
         for (var index = 0; index < _parts.Length; index++)
         {
-            var release = PartAt(index).ReleaseAsync();
+            var release = GetPartInReleaseOrder(index).ReleaseAsync();
             if (release.IsCompletedSuccessfully)
-                allOurs &= release.Result;
+                allWereHeld &= release.Result;
             else
-                (unanswered ??= []).Add(release.AsTask());
+                (pending ??= []).Add(release.AsTask());
         }
 
-        return unanswered is null ? ValueTask.FromResult(allOurs) : AnsweredAsync(unanswered, allOurs);
+        return pending is null ? ValueTask.FromResult(allWereHeld) : WaitForReleasesAsync(pending, allWereHeld);
     }
 
     public ValueTask DisposeAsync()
     {
         UnlinkShared();
-        List<Task>? unanswered = null;
+        List<Task>? pending = null;
         for (var index = 0; index < _parts.Length; index++)
         {
-            var part = PartAt(index);
+            var part = GetPartInReleaseOrder(index);
             var disposal = part is IBackgroundReleasable { ReleasesInBackground: true } ? part.DisposeAsync().AsTask() : ReleaseQuietlyAsync(part);
             if (!disposal.IsCompletedSuccessfully)
-                (unanswered ??= []).Add(disposal);
+                (pending ??= []).Add(disposal);
         }
 
-        return unanswered is null ? ValueTask.CompletedTask : new ValueTask(Task.WhenAll(unanswered));
+        return pending is null ? ValueTask.CompletedTask : new ValueTask(Task.WhenAll(pending));
     }
 
     /// <summary>Detaches all leases or none. If one of them cannot be detached, those already detached are released.</summary>
@@ -113,7 +113,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         }
         catch (LockException)
         {
-            await Task.WhenAll(parts.Where(part => part.IsCompletedSuccessfully).Select(part => GiveBackAsync(part.Result, isUnused))).ConfigureAwait(false);
+            await Task.WhenAll(parts.Where(part => part.IsCompletedSuccessfully).Select(part => ReleaseDetachedAsync(part.Result, isUnused))).ConfigureAwait(false);
             throw;
         }
     }
@@ -130,19 +130,19 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         }
     }
 
-    private ILockLease PartAt(int place) => _parts[_order is null ? place : _order[place]];
+    private ILockLease GetPartInReleaseOrder(int position) => _parts[_order is null ? position : _order[position]];
 
-    private static async ValueTask<bool> AnsweredAsync(List<Task<bool>> releases, bool allOurs) =>
-        (await Task.WhenAll(releases).ConfigureAwait(false)).All(ours => ours) && allOurs;
+    private static async ValueTask<bool> WaitForReleasesAsync(List<Task<bool>> releases, bool allWereHeld) =>
+        (await Task.WhenAll(releases).ConfigureAwait(false)).All(wasHeld => wasHeld) && allWereHeld;
 
-    private static async Task GiveBackAsync(Detachment detached, bool isUnused)
+    private static async Task ReleaseDetachedAsync(Detachment detached, bool isUnused)
     {
         try
         {
             if (isUnused && detached.Grant.MinHold is not null)
             {
                 var attached = await detached.Lease.HoldAsync().ConfigureAwait(false);
-                await LockLease.GiveBackAsync(attached).ConfigureAwait(false);
+                await LockLease.ReleaseUnusedAsync(attached).ConfigureAwait(false);
             }
             else
             {
@@ -157,16 +157,16 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
 
     // This method checks for a release after it publishes the link, and a release checks for a link after it sets the flag. Both writes are
     // memory barriers, so at least one side sees the other.
-    private JointLoss Link(ref JointLoss? link, Func<ILockLease, CancellationToken> tokenOf)
+    private JointLoss GetOrCreateLink(ref JointLoss? link, Func<ILockLease, CancellationToken> getToken)
     {
         if (Volatile.Read(ref link) is { } known)
             return known;
 
-        var made = new JointLoss(_parts, tokenOf);
-        var earlier = Interlocked.CompareExchange(ref link, made, null);
-        if (earlier is not null || Volatile.Read(ref _isReleased))
-            made.UnlinkShared();
-        return earlier ?? made;
+        var created = new JointLoss(_parts, getToken);
+        var existing = Interlocked.CompareExchange(ref link, created, null);
+        if (existing is not null || Volatile.Read(ref _isReleased))
+            created.UnlinkShared();
+        return existing ?? created;
     }
 
     private void UnlinkShared()

@@ -17,11 +17,11 @@ internal abstract class JointLock : DistributedLock
     {
         Locks = locks;
         _time = time;
-        Order = InOrderOfNames(locks);
-        for (var place = 1; place < Order.Length; place++)
+        Order = SortIndexesByName(locks);
+        for (var position = 1; position < Order.Length; position++)
         {
-            var name = locks[Order[place]].Name;
-            if (name == locks[Order[place - 1]].Name)
+            var name = locks[Order[position]].Name;
+            if (name == locks[Order[position - 1]].Name)
                 throw new ArgumentException($"Lock '{name}' occurs twice in AllOf. Pass each lock once.", nameof(locks));
         }
     }
@@ -50,12 +50,12 @@ internal abstract class JointLock : DistributedLock
     /// </summary>
     /// <param name="leases">The leases in the order that the caller specified.</param>
     /// <param name="order">The indexes of the locks in acquisition order.</param>
-    /// <param name="taken">The number of locks that were acquired.</param>
-    public static Task GiveBackAsync(ILockLease[] leases, int[] order, int taken)
+    /// <param name="acquiredCount">The number of locks that were acquired.</param>
+    public static Task ReleaseUnusedAsync(ILockLease[] leases, int[] order, int acquiredCount)
     {
-        var released = new Task[taken];
-        for (var index = 0; index < taken; index++)
-            released[index] = LockLease.GiveBackAsync(leases[order[index]]).AsTask();
+        var released = new Task[acquiredCount];
+        for (var index = 0; index < acquiredCount; index++)
+            released[index] = LockLease.ReleaseUnusedAsync(leases[order[index]]).AsTask();
         return Task.WhenAll(released);
     }
 
@@ -71,7 +71,7 @@ internal abstract class JointLock : DistributedLock
         ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         foreach (var part in Locks.Where((_, index) => shared[index] is null))
-            part.ThrowIfAgainstRules(wait);
+            part.EnforceFlowRules(wait);
         return FlowEntry.Add().CompleteAsync(AcquireOthersAsync(shared, wait, onConflict, cancellationToken));
     }
 
@@ -81,12 +81,12 @@ internal abstract class JointLock : DistributedLock
         JointAttempt attempt;
         if (wait == TimeSpan.Zero)
         {
-            attempt = await TakeAllAsync(cancellationToken).ConfigureAwait(false);
+            attempt = await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
         }
         else
         {
-            var immediate = await TakeAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
-            attempt = immediate ?? await TakeInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
+            var immediate = await TryAcquireAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
+            attempt = immediate ?? await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
         }
 
         return attempt.ToLease(Order, wait, onConflict);
@@ -96,46 +96,46 @@ internal abstract class JointLock : DistributedLock
     /// Tries to acquire all locks in one step. Returns null if the caller must wait, because a lock is held or the store is temporarily
     /// unavailable.
     /// </summary>
-    protected async ValueTask<JointAttempt?> TakeAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
+    protected async ValueTask<JointAttempt?> TryAcquireAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
     {
         try
         {
-            return await TakeAllAsync(cancellationToken).ConfigureAwait(false) is { Leases: not null } granted ? granted : null;
+            return await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false) is { Leases: not null } granted ? granted : null;
         }
-        catch (LockUnavailableException failure) when (wait.Left != TimeSpan.Zero && Locks[0].WaitsOut(failure))
+        catch (LockUnavailableException failure) when (wait.Remaining != TimeSpan.Zero && Locks[0].ContinuesWaitingAfter(failure))
         {
             return null;
         }
     }
 
     /// <summary>Acquires all locks if all of them are available; otherwise, acquires none.</summary>
-    protected abstract ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken);
+    protected abstract ValueTask<JointAttempt> TryAcquireAllAsync(CancellationToken cancellationToken);
 
     /// <summary>Acquires the locks one at a time without waiting. If one is unavailable, the others are released.</summary>
-    protected ValueTask<JointAttempt> TakeInOrderAsync(CancellationToken cancellationToken) =>
-        TakeInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
+    protected ValueTask<JointAttempt> AcquireInOrderAsync(CancellationToken cancellationToken) =>
+        AcquireInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
     private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        var attempt = await TakeInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
+        var attempt = await AcquireInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
         return attempt.ToLease(Order, wait, onConflict);
     }
 
-    private async ValueTask<JointAttempt> TakeInOrderAsync(
+    private async ValueTask<JointAttempt> AcquireInOrderAsync(
         WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
     {
         var leases = new ILockLease[Order.Length];
-        var taken = 0;
+        var acquiredCount = 0;
         try
         {
-            for (; taken < Order.Length; taken++)
+            for (; acquiredCount < Order.Length; acquiredCount++)
             {
-                var index = Order[taken];
-                var lease = shared?[index] ?? await Locks[index].AcquirePartAsync(wait.Left, onConflict, cancellationToken).ConfigureAwait(false);
+                var index = Order[acquiredCount];
+                var lease = shared?[index] ?? await Locks[index].AcquirePartAsync(wait.Remaining, onConflict, cancellationToken).ConfigureAwait(false);
                 if (lease is null)
                     return JointAttempt.Conflict(Locks[index].Name, null);
                 leases[index] = lease;
-                FlowLeases.Lend(lease);
+                FlowLeases.AddToFlow(lease);
             }
 
             return JointAttempt.Granted(leases);
@@ -146,12 +146,12 @@ internal abstract class JointLock : DistributedLock
         }
         finally
         {
-            if (taken < Order.Length)
-                await GiveBackAsync(leases, Order, taken).ConfigureAwait(false);
+            if (acquiredCount < Order.Length)
+                await ReleaseUnusedAsync(leases, Order, acquiredCount).ConfigureAwait(false);
         }
     }
 
-    private static int[] InOrderOfNames(DistributedLock[] locks)
+    private static int[] SortIndexesByName(DistributedLock[] locks)
     {
         var order = new int[locks.Length];
         var isSorted = true;

@@ -8,16 +8,16 @@ internal sealed class JointLoss
 {
     private readonly CancellationTokenSource _source = new();
     private readonly ILockLease[] _parts;
-    private readonly Func<ILockLease, CancellationToken> _tokenOf;
+    private readonly Func<ILockLease, CancellationToken> _getToken;
     private readonly CancellationTokenRegistration[] _links;
 
-    public JointLoss(ILockLease[] parts, Func<ILockLease, CancellationToken> tokenOf)
+    public JointLoss(ILockLease[] parts, Func<ILockLease, CancellationToken> getToken)
     {
         _parts = parts;
-        _tokenOf = tokenOf;
+        _getToken = getToken;
         _links = new CancellationTokenRegistration[parts.Length];
         for (var index = 0; index < parts.Length; index++)
-            _links[index] = tokenOf(parts[index]).UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), _source);
+            _links[index] = getToken(parts[index]).UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), _source);
     }
 
     public CancellationToken Token
@@ -28,7 +28,7 @@ internal sealed class JointLoss
             // yet.
             for (var index = 0; index < _parts.Length && !_source.IsCancellationRequested; index++)
             {
-                if (_tokenOf(_parts[index]) is { IsCancellationRequested: true } lost)
+                if (_getToken(_parts[index]) is { IsCancellationRequested: true } lost)
                     return lost;
             }
 
@@ -42,7 +42,7 @@ internal sealed class JointLoss
         for (var index = 0; index < _parts.Length; index++)
         {
             // If the part is already lost, its callback must still run.
-            if (_parts[index] is SharedLease shared && !_tokenOf(shared).IsCancellationRequested)
+            if (_parts[index] is SharedLease shared && !_getToken(shared).IsCancellationRequested)
                 _links[index].Unregister();
         }
     }

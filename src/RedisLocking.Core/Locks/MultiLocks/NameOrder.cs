@@ -8,10 +8,10 @@ internal static class NameOrder
 {
     public static int Compare(string left, string right)
     {
-        var same = left.AsSpan().CommonPrefixLength(right);
-        return same == left.Length || same == right.Length
+        var commonLength = left.AsSpan().CommonPrefixLength(right);
+        return commonLength == left.Length || commonLength == right.Length
             ? left.Length.CompareTo(right.Length)
-            : Rank(left[same]).CompareTo(Rank(right[same]));
+            : Rank(left[commonLength]).CompareTo(Rank(right[commonLength]));
     }
 
     private static int Rank(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;

@@ -4,5 +4,5 @@ namespace RedisLocking.Core.Migration.Together;
 internal interface IOldLock
 {
     /// <summary>Acquires the lock, or returns null if it's still held when the wait times out. Exceptions from the old library are propagated.</summary>
-    ValueTask<IOldHold?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken);
+    ValueTask<IOldLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken);
 }

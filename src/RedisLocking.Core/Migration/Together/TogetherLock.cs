@@ -5,45 +5,45 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>Represents a lock that is acquired first in RedisLocking and then in the old library.</summary>
-internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isSemaphore, TogetherProvider provider) : DistributedLock(ours.Name)
+internal sealed class TogetherLock(IDistributedLock inner, IOldLock old, bool isSemaphore, TogetherProvider provider) : DistributedLock(inner.Name)
 {
-    public bool IsOf(TogetherProvider other) => provider == other;
+    public bool BelongsTo(TogetherProvider other) => provider == other;
 
     public override FlowRules Rules => provider.Rules;
 
     public override bool ExcludesItself => !isSemaphore;
 
-    public override LockAccess Access => (ours as DistributedLock)?.Access ?? base.Access;
+    public override LockAccess Access => (inner as DistributedLock)?.Access ?? base.Access;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         if (wait != TimeSpan.Zero)
-            FlowLeases.LendInner<TogetherLease>(Rules, static lease => lease.Ours);
+            FlowLeases.AddInnerToFlow<TogetherLease>(Rules, static lease => lease.Inner);
         var budget = new WaitBudget(provider.Time, wait);
         while (true)
         {
             var lease = onConflict == OnConflict.Throw
-                ? await ours.AcquireAsync(budget.Left, cancellationToken).ConfigureAwait(false)
-                : await ours.TryAcquireAsync(budget.Left, cancellationToken).ConfigureAwait(false);
+                ? await inner.AcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false)
+                : await inner.TryAcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
             if (lease is null)
                 return null;
 
-            IOldHold? hold = null;
+            IOldLease? oldLease = null;
             try
             {
-                hold = await AcquireOldAsync(lease, budget.Left, cancellationToken).ConfigureAwait(false);
+                oldLease = await AcquireOldAsync(lease, budget.Remaining, cancellationToken).ConfigureAwait(false);
             }
             finally
             {
-                if (hold is null)
+                if (oldLease is null)
                     await lease.DisposeAsync().ConfigureAwait(false);
             }
 
-            if (hold is not null)
-                return TogetherLease.Start(lease, hold, provider);
+            if (oldLease is not null)
+                return TogetherLease.Start(lease, oldLease, provider);
 
             // Start over if the RedisLocking lease was lost during the wait for the old lock, for example because of its MaxHold.
-            if (lease.Lost.IsCancellationRequested && budget.Left != TimeSpan.Zero)
+            if (lease.Lost.IsCancellationRequested && budget.Remaining != TimeSpan.Zero)
                 continue;
 
             return onConflict == OnConflict.ReturnNull ? null : throw new LockConflictException(Name, wait);
@@ -51,15 +51,15 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
     }
 
     protected override ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken) =>
-        throw TogetherLease.CannotBeDetached(Name);
+        throw TogetherLease.CreateDetachException(Name);
 
     /// <summary>Acquires the old lock. Returns null if the wait times out, or if <paramref name="lease"/> is lost during the wait.</summary>
-    private async ValueTask<IOldHold?> AcquireOldAsync(ILockLease lease, TimeSpan wait, CancellationToken cancellationToken)
+    private async ValueTask<IOldLease?> AcquireOldAsync(ILockLease lease, TimeSpan wait, CancellationToken cancellationToken)
     {
-        using var either = wait == TimeSpan.Zero ? null : CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
+        using var linkedCancellation = wait == TimeSpan.Zero ? null : CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
         try
         {
-            return await old.TryAcquireAsync(wait, either?.Token ?? cancellationToken).ConfigureAwait(false);
+            return await old.TryAcquireAsync(wait, linkedCancellation?.Token ?? cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && lease.Lost.IsCancellationRequested)
         {

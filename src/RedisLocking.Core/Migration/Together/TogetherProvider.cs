@@ -18,9 +18,9 @@ namespace RedisLocking.Core.Migration.Together;
 /// </para>
 /// <para>Elections, sessions, detached leases and MinHold aren't supported, because the old libraries have no equivalent.</para>
 /// </remarks>
-internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider, IServiceProvider
+internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider, IServiceProvider
 {
-    private readonly ILockProvider _ours = Adopted(ours);
+    private readonly ILockProvider _inner = Prepare(inner);
 
     public FlowRules Rules { get; } = new();
 
@@ -29,33 +29,33 @@ internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, Time
     public ILogger Logger { get; } = loggerFactory?.CreateLogger(TogetherLog.Category) ?? NullLogger.Instance;
 
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) =>
-        Lock(_ours.Mutex(name, ForOurs(name, options)), old.Mutex(name, options), isSemaphore: false, options);
+        CreateLock(_inner.Mutex(name, GetInnerOptions(name, options)), old.Mutex(name, options), isSemaphore: false, options);
 
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) =>
-        Lock(_ours.ReadLock(name, ForOurs(name, options)), old.ReadLock(name), isSemaphore: false, options);
+        CreateLock(_inner.ReadLock(name, GetInnerOptions(name, options)), old.ReadLock(name), isSemaphore: false, options);
 
     public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) =>
-        Lock(_ours.WriteLock(name, ForOurs(name, options)), old.WriteLock(name), isSemaphore: false, options);
+        CreateLock(_inner.WriteLock(name, GetInnerOptions(name, options)), old.WriteLock(name), isSemaphore: false, options);
 
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) =>
-        Lock(_ours.Semaphore(name, permits, ForOurs(name, options)), old.Semaphore(name, permits), isSemaphore: true, options);
+        CreateLock(_inner.Semaphore(name, permits, GetInnerOptions(name, options)), old.Semaphore(name, permits), isSemaphore: true, options);
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<TogetherLock, TogetherProvider>(locks, this, static (part, provider) => part.IsOf(provider));
+        var parts = JointParts.Flatten<TogetherLock, TogetherProvider>(locks, this, static (part, provider) => part.BelongsTo(provider));
         return parts is [var only] ? only : new TogetherJointLock(parts, time);
     }
 
-    public object? GetService(Type serviceType) => serviceType == typeof(TogetherProvider) ? this : (_ours as IServiceProvider)?.GetService(serviceType);
+    public object? GetService(Type serviceType) => serviceType == typeof(TogetherProvider) ? this : (_inner as IServiceProvider)?.GetService(serviceType);
 
-    private static ILockProvider Adopted(ILockProvider locks)
+    private static ILockProvider Prepare(ILockProvider locks)
     {
-        RedisProviders.Adopt(locks);
+        AdapterProviders.PrepareForMigration(locks);
         return locks;
     }
 
     // ShareHeld is removed from the inner lock's options, because the TogetherLock implements it.
-    private static LeaseOptions? ForOurs(LockName name, LeaseOptions? options) => options switch
+    private static LeaseOptions? GetInnerOptions(LockName name, LeaseOptions? options) => options switch
     {
         { MinHold.Ticks: > 0 } => throw new NotSupportedException(
             $"Cannot use MinHold for lock '{name}' because the old library releases its lock immediately. Remove TogetherWith before you set MinHold."),
@@ -63,6 +63,6 @@ internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, Time
         _ => options,
     };
 
-    private TogetherLock Lock(IDistributedLock ourLock, IOldLock oldLock, bool isSemaphore, LeaseOptions? options) =>
-        new(ourLock, oldLock, isSemaphore, this) { SharesHeld = options is { ShareHeld: true } };
+    private TogetherLock CreateLock(IDistributedLock innerLock, IOldLock oldLock, bool isSemaphore, LeaseOptions? options) =>
+        new(innerLock, oldLock, isSemaphore, this) { SharesHeld = options is { ShareHeld: true } };
 }

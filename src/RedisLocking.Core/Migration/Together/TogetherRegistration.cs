@@ -16,73 +16,73 @@ internal static class TogetherRegistration
         IServiceCollection services, Func<IServiceProvider, TOld> createOld, Func<ILockProvider, TOld, TimeProvider?, ILoggerFactory?, ILockProvider> combine)
         where TOld : class
     {
-        var ours = Last<ILockProvider>(services, _ => true)
+        var replaced = FindLast<ILockProvider>(services, _ => true)
             ?? throw new InvalidOperationException($"No {nameof(ILockProvider)} is registered. Call TogetherWith after AddRedisLocks.");
-        var key = ours.ServiceKey;
+        var key = replaced.ServiceKey;
 
         // The inner services use a private key, so that only the registrations in this class can resolve them.
-        var inside = new InnerServiceKey();
-        services.Remove(ours);
-        services.Add(WithKey(ours, inside));
-        services.AddKeyedSingleton(inside, (provider, _) => createOld(provider));
+        var innerKey = new InnerServiceKey();
+        services.Remove(replaced);
+        services.Add(WithKey(replaced, innerKey));
+        services.AddKeyedSingleton(innerKey, (provider, _) => createOld(provider));
         services.Add(Singleton(key, provider =>
         {
-            var locks = provider.GetRequiredKeyedService<ILockProvider>(inside);
-            var old = provider.GetRequiredKeyedService<TOld>(inside);
-            return combine(locks, old, RedisProviders.SelectClock(locks, provider), provider.GetService<ILoggerFactory>());
+            var locks = provider.GetRequiredKeyedService<ILockProvider>(innerKey);
+            var old = provider.GetRequiredKeyedService<TOld>(innerKey);
+            return combine(locks, old, AdapterProviders.SelectClock(locks, provider), provider.GetService<ILoggerFactory>());
         }));
 
-        KeepInside<ILockAdministration>(services, key, inside);
-        KeepInside<IAnswerStore>(services, key, inside);
+        BindToInnerProvider<ILockAdministration>(services, key, innerKey);
+        BindToInnerProvider<IAnswerStore>(services, key, innerKey);
         ProviderClock.RequireRealTime(services, key);
         return services;
     }
 
     /// <summary>Returns whether <see cref="Replace"/> was called for the services.</summary>
-    public static bool IsIn(IServiceCollection services) => services.Any(service => service.ServiceKey is InnerServiceKey);
+    public static bool IsRegistered(IServiceCollection services) => services.Any(service => service.ServiceKey is InnerServiceKey);
 
     /// <summary>Changes the factory of a service that depends on the replaced provider, so that it continues to receive that provider.</summary>
-    private static void KeepInside<T>(IServiceCollection services, object? key, object inside)
+    private static void BindToInnerProvider<T>(IServiceCollection services, object? key, object innerKey)
         where T : class
     {
-        if (Last<T>(services, one => Equals(one.ServiceKey, key) && FactoryOf(one) is not null) is not { } service)
+        if (FindLast<T>(services, descriptor => Equals(descriptor.ServiceKey, key) && FindFactory(descriptor) is not null) is not { } service)
             return;
 
         // Replace the descriptor in place, so that a later registration by the application still takes precedence.
-        services[services.IndexOf(service)] = Singleton(key, provider => (T)FactoryOf(service)!(new ServicesInside(provider, key, inside)));
+        services[services.IndexOf(service)] = Singleton(key, provider => (T)FindFactory(service)!(new InnerServiceProvider(provider, key, innerKey)));
     }
 
-    private static ServiceDescriptor? Last<T>(IServiceCollection services, Func<ServiceDescriptor, bool> condition) =>
-        services.LastOrDefault(one => one.ServiceType == typeof(T) && condition(one));
+    private static ServiceDescriptor? FindLast<T>(IServiceCollection services, Func<ServiceDescriptor, bool> condition) =>
+        services.LastOrDefault(descriptor => descriptor.ServiceType == typeof(T) && condition(descriptor));
 
     private static ServiceDescriptor Singleton<T>(object? key, Func<IServiceProvider, T> create)
         where T : class =>
         key is null ? ServiceDescriptor.Singleton(create) : ServiceDescriptor.KeyedSingleton(key, (provider, _) => create(provider));
 
-    private static ServiceDescriptor WithKey(ServiceDescriptor one, object key)
+    private static ServiceDescriptor WithKey(ServiceDescriptor descriptor, object key)
     {
-        if (FactoryOf(one) is { } factory)
-            return new ServiceDescriptor(one.ServiceType, key, (provider, _) => factory(provider), one.Lifetime);
+        if (FindFactory(descriptor) is { } factory)
+            return new ServiceDescriptor(descriptor.ServiceType, key, (provider, _) => factory(provider), descriptor.Lifetime);
 
-        var instance = one.IsKeyedService ? one.KeyedImplementationInstance : one.ImplementationInstance;
+        var instance = descriptor.IsKeyedService ? descriptor.KeyedImplementationInstance : descriptor.ImplementationInstance;
         if (instance is not null)
-            return new ServiceDescriptor(one.ServiceType, key, instance);
+            return new ServiceDescriptor(descriptor.ServiceType, key, instance);
 
-        var implementationType = one.IsKeyedService ? one.KeyedImplementationType : one.ImplementationType;
-        return new ServiceDescriptor(one.ServiceType, key, implementationType!, one.Lifetime);
+        var implementationType = descriptor.IsKeyedService ? descriptor.KeyedImplementationType : descriptor.ImplementationType;
+        return new ServiceDescriptor(descriptor.ServiceType, key, implementationType!, descriptor.Lifetime);
     }
 
-    private static Func<IServiceProvider, object>? FactoryOf(ServiceDescriptor one)
+    private static Func<IServiceProvider, object>? FindFactory(ServiceDescriptor descriptor)
     {
-        if (!one.IsKeyedService)
-            return one.ImplementationFactory;
-        return one.KeyedImplementationFactory is { } keyed ? provider => keyed(provider, one.ServiceKey) : null;
+        if (!descriptor.IsKeyedService)
+            return descriptor.ImplementationFactory;
+        return descriptor.KeyedImplementationFactory is { } keyed ? provider => keyed(provider, descriptor.ServiceKey) : null;
     }
 
     private sealed class InnerServiceKey;
 
     /// <summary>Resolves <see cref="ILockProvider"/> to the replaced provider, and all other services as usual.</summary>
-    private sealed class ServicesInside(IServiceProvider services, object? key, object inside) : IKeyedServiceProvider
+    private sealed class InnerServiceProvider(IServiceProvider services, object? key, object innerKey) : IKeyedServiceProvider
     {
         public object? GetService(Type serviceType) =>
             key is null && serviceType == typeof(ILockProvider) ? GetRequiredKeyedService(serviceType, null) : services.GetService(serviceType);
@@ -92,7 +92,7 @@ internal static class TogetherRegistration
         public object GetRequiredKeyedService(Type serviceType, object? serviceKey)
         {
             var isReplacedProvider = serviceType == typeof(ILockProvider) && Equals(serviceKey, key);
-            return services.GetRequiredKeyedService(serviceType, isReplacedProvider ? inside : serviceKey);
+            return services.GetRequiredKeyedService(serviceType, isReplacedProvider ? innerKey : serviceKey);
         }
     }
 }

@@ -15,7 +15,7 @@ public sealed class ReplyFramerTests
     [InlineData(1)]
     [InlineData(5)]
     [InlineData(1000)]
-    public void Replies_are_found_in_packets_of_any_size(int size)
+    public void Replies_are_framed_correctly_for_any_packet_size(int size)
     {
         var framer = new ReplyFramer();
 

@@ -14,7 +14,7 @@ public sealed class RequestFramerTests
     [InlineData(2)]
     [InlineData(7)]
     [InlineData(1000)]
-    public void Take_OfRequestsInPacketsOfAnySize_FindsEachOnesEnd(int packet)
+    public void Requests_are_framed_correctly_for_any_packet_size(int packet)
     {
         var bytes = Encoding.ASCII.GetBytes(Set + Get + Inline + Set);
         var framer = new RequestFramer();
@@ -35,7 +35,7 @@ public sealed class RequestFramerTests
     }
 
     [Fact]
-    public void Take_BytesThatAreNoRequest_TakesThemAllAndFindsNoneAnyMore()
+    public void Framer_consumes_all_bytes_and_finds_no_more_requests_after_malformed_input()
     {
         var framer = new RequestFramer();
         var bytes = Encoding.ASCII.GetBytes(Get + "*" + Set);

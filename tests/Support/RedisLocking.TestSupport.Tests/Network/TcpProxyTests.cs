@@ -6,7 +6,7 @@ namespace RedisLocking.TestSupport.Tests.Network;
 [Tier.System]
 public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TcpProxy _proxy = TcpProxy.Start(redis.Server.Port);
     private readonly string _key = Guid.NewGuid().ToString();
@@ -16,7 +16,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     public ValueTask DisposeAsync() => _proxy.DisposeAsync();
 
     [Fact]
-    public async Task Commands_and_replies_pass_and_are_counted()
+    public async Task Proxy_forwards_and_counts_commands_and_replies()
     {
         await using var client = await ConnectAsync();
 
@@ -30,7 +30,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task Each_direction_can_be_delayed()
+    public async Task Proxy_delays_traffic_in_each_direction()
     {
         await using var client = await ConnectAsync();
         _proxy.DelayToServer = TimeSpan.FromMilliseconds(100);
@@ -44,7 +44,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_delay_may_be_shorter_than_what_timers_count()
+    public async Task Proxy_supports_delays_below_the_timer_resolution()
     {
         await using var client = await ConnectAsync();
         _proxy.DelayToServer = _proxy.DelayToClient = TimeSpan.FromMilliseconds(0.5);
@@ -56,13 +56,13 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_held_reply_arrives_once_replies_pass_again()
+    public async Task Held_reply_arrives_after_PassReplies()
     {
         await using var client = await ConnectAsync();
         _proxy.HoldReplies();
 
         var reply = client.SendAsync("SET", _key, "value");
-        await Eventually.BecomesTrueAsync(async () => await StoredAsync() == "value", "the command ran");
+        await Eventually.BecomesTrueAsync(async () => await GetStoredValueAsync() == "value", "the command ran");
         reply.IsCompleted.ShouldBeFalse();
 
         _proxy.PassReplies();
@@ -70,29 +70,29 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_detained_command_runs_when_it_is_delivered_after_what_was_sent_since()
+    public async Task Detained_command_runs_on_delivery_after_later_commands()
     {
         await using var client = await ConnectAsync();
         await client.SendAsync("PING");
         var detained = _proxy.DetainNextRequestContaining("detained");
 
         await Should.ThrowAsync<IOException>(() => client.SendAsync("SET", _key, "detained"));
-        await detained.Caught.WaitAsync(Patience);
+        await detained.Caught.WaitAsync(DefaultTimeout);
         await using var later = await ConnectAsync();
         await later.SendAsync("SET", _key, "later");
-        (await StoredAsync()).ShouldBe("later");
+        (await GetStoredValueAsync()).ShouldBe("later");
 
-        await detained.DeliverAsync().WaitAsync(Patience);
-        (await StoredAsync()).ShouldBe("detained");
+        await detained.DeliverAsync().WaitAsync(DefaultTimeout);
+        (await GetStoredValueAsync()).ShouldBe("detained");
     }
 
     [Fact]
-    public async Task Dropped_connections_are_lost_with_the_replies_they_owe()
+    public async Task Dropping_a_connection_discards_its_pending_replies()
     {
         await using var client = await ConnectAsync();
         _proxy.HoldReplies();
         var reply = client.SendAsync("SET", _key, "value");
-        await Eventually.BecomesTrueAsync(async () => await StoredAsync() == "value", "the command ran");
+        await Eventually.BecomesTrueAsync(async () => await GetStoredValueAsync() == "value", "the command ran");
 
         _proxy.DropConnections();
         _proxy.PassReplies();
@@ -103,7 +103,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task Frozen_connections_carry_nothing_and_new_ones_do()
+    public async Task Frozen_connections_forward_nothing_while_new_connections_work()
     {
         await using var client = await ConnectAsync();
         (await client.SendAsync("PING")).Text.ShouldBe("PONG");
@@ -116,11 +116,11 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         lost.IsCompleted.ShouldBeFalse();
         _proxy.DropConnections();
         await lost.ShouldThrowAsync<IOException>();
-        (await StoredAsync()).ShouldBeNull();
+        (await GetStoredValueAsync()).ShouldBeNull();
     }
 
     [Fact]
-    public async Task The_next_matching_command_runs_and_its_connection_is_cut_before_the_reply()
+    public async Task Connection_is_cut_after_the_next_matching_command_runs_and_before_its_reply()
     {
         await using var client = await ConnectAsync();
         await using var other = await ConnectAsync();
@@ -129,14 +129,14 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
 
         var lost = client.SendAsync("SET", _key, new string('x', 100_000));
 
-        await cut.WaitAsync(Patience);
+        await cut.WaitAsync(DefaultTimeout);
         await lost.ShouldThrowAsync<IOException>();
-        (await StoredAsync())!.Length.ShouldBe(100_000);
+        (await GetStoredValueAsync())!.Length.ShouldBe(100_000);
         (await other.SendAsync("SET", _key, "again")).Text.ShouldBe("OK");
     }
 
     [Fact]
-    public async Task New_connections_are_refused_until_they_are_accepted_again()
+    public async Task New_connections_are_refused_until_AcceptConnections_is_called()
     {
         await using var open = await ConnectAsync();
         await open.SendAsync("PING");
@@ -152,7 +152,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task What_a_client_sent_before_it_closed_still_runs()
+    public async Task Command_sent_before_the_client_disconnects_still_runs()
     {
         _proxy.DelayToServer = TimeSpan.FromMilliseconds(50);
         _proxy.HoldReplies();
@@ -161,11 +161,11 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         await client.DisposeAsync();
 
         await Should.ThrowAsync<Exception>(() => reply);
-        await Eventually.BecomesTrueAsync(async () => await StoredAsync() == "value", "the command ran");
+        await Eventually.BecomesTrueAsync(async () => await GetStoredValueAsync() == "value", "the command ran");
     }
 
     [Fact]
-    public async Task Disposing_ends_open_connections_and_a_wait_for_a_cut_that_never_came()
+    public async Task Disposing_the_proxy_closes_connections_and_cancels_a_pending_cut()
     {
         await using var client = await ConnectAsync();
         var cut = _proxy.CutAfterNextRequestContaining(_key);
@@ -177,10 +177,10 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_held_request_of_a_client_that_was_cut_runs_after_those_of_a_later_connection()
+    public async Task Held_request_of_a_disconnected_client_runs_after_requests_of_a_later_connection()
     {
         await using var client = await ConnectAsync();
-        var connection = await OnlyConnectionAsync();
+        var connection = await GetSingleConnectionAsync();
         connection.HoldRequests();
         var late = client.SendAsync("APPEND", _key, "late");
         await Eventually.BecomesTrueAsync(() => _proxy.Requests == 1, "the proxy has the request");
@@ -191,30 +191,30 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         await using var next = await ConnectAsync();
         await next.SendAsync("APPEND", _key, "early, ");
         connection.PassRequests();
-        await Eventually.BecomesTrueAsync(async () => await StoredAsync() == "early, late", "the held request ran");
+        await Eventually.BecomesTrueAsync(async () => await GetStoredValueAsync() == "early, late", "the held request ran");
     }
 
     [Fact]
-    public async Task One_connection_loses_its_replies_and_is_dropped_while_a_later_one_works()
+    public async Task Faults_on_one_connection_do_not_affect_a_later_connection()
     {
         await using var client = await ConnectAsync();
-        var connection = await OnlyConnectionAsync();
+        var connection = await GetSingleConnectionAsync();
         await using var next = await ConnectAsync();
 
         connection.HoldReplies();
 
-        var unanswered = client.SendAsync("SET", _key, "value");
+        var pending = client.SendAsync("SET", _key, "value");
         await Eventually.BecomesTrueAsync(async () => (await next.SendAsync("GET", _key)).Text == "value", "the command ran");
         connection.Drop();
-        await unanswered.ShouldThrowAsync<IOException>();
+        await pending.ShouldThrowAsync<IOException>();
         (await next.SendAsync("PING")).Text.ShouldBe("PONG");
     }
 
     [Fact]
-    public async Task Faults_of_a_connection_that_has_ended_do_nothing()
+    public async Task Faults_have_no_effect_on_a_closed_connection()
     {
         await using var client = await ConnectAsync();
-        var connection = await OnlyConnectionAsync();
+        var connection = await GetSingleConnectionAsync();
 
         await _proxy.DisposeAsync();
 
@@ -222,13 +222,13 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         Should.NotThrow(connection.Drop);
     }
 
-    private async Task<OpenConnection> OnlyConnectionAsync()
+    private async Task<OpenConnection> GetSingleConnectionAsync()
     {
         await Eventually.BecomesTrueAsync(() => _proxy.OpenConnections().Count > 0, "the proxy has the connection");
         return _proxy.OpenConnections().ShouldHaveSingleItem();
     }
 
-    private Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(_proxy.Port, null, Patience);
+    private Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(_proxy.Port, null, DefaultTimeout);
 
-    private async Task<string?> StoredAsync() => (await redis.Server.CliAsync("GET", _key)).Text;
+    private async Task<string?> GetStoredValueAsync() => (await redis.Server.CliAsync("GET", _key)).Text;
 }

@@ -8,14 +8,14 @@ namespace RedisLocking.TestSupport.Tests.Postgres;
 public sealed class PostgresServerTests
 {
     [Fact]
-    public async Task Servers_that_start_at_once_take_connections_on_ports_of_their_own_and_leave_nothing()
+    public async Task Concurrently_started_PostgreSQL_servers_use_separate_ports_and_exit_on_disposal()
     {
         var servers = await Task.WhenAll(PostgresServer.StartAsync(), PostgresServer.StartAsync());
         try
         {
             servers[0].Port.ShouldNotBe(servers[1].Port);
             foreach (var server in servers)
-                (await AnswerAsync(server.Port)).ShouldBe('N');
+                (await RequestTlsAsync(server.Port)).ShouldBe('N');
         }
         finally
         {
@@ -29,13 +29,13 @@ public sealed class PostgresServerTests
     }
 
     /// <summary>Sends an SSL request and returns the server's response, which is <c>N</c> because TLS is disabled.</summary>
-    private static async Task<char> AnswerAsync(int port)
+    private static async Task<char> RequestTlsAsync(int port)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port).WithPatience();
         await client.GetStream().WriteAsync(new byte[] { 0, 0, 0, 8, 4, 210, 22, 47 });
-        var answer = new byte[1];
-        await client.GetStream().ReadExactlyAsync(answer).AsTask().WithPatience();
-        return (char)answer[0];
+        var response = new byte[1];
+        await client.GetStream().ReadExactlyAsync(response).AsTask().WithPatience();
+        return (char)response[0];
     }
 }

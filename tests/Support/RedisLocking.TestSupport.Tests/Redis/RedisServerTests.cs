@@ -6,7 +6,7 @@ namespace RedisLocking.TestSupport.Tests.Redis;
 public sealed class RedisServerTests
 {
     [Fact]
-    public async Task A_started_server_answers_commands_with_texts_numbers_lists_and_nothing()
+    public async Task Server_returns_string_integer_array_and_null_replies()
     {
         await using var server = await RedisServer.StartAsync();
 
@@ -20,7 +20,7 @@ public sealed class RedisServerTests
     }
 
     [Fact]
-    public async Task Servers_that_start_at_once_are_separate()
+    public async Task Concurrently_started_servers_are_isolated()
     {
         var servers = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync()));
         try
@@ -39,19 +39,19 @@ public sealed class RedisServerTests
     }
 
     [Fact]
-    public async Task A_password_is_asked_for_and_stands_in_the_connection_string()
+    public async Task Password_is_required_and_is_included_in_the_connection_string()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "open sesame" });
 
         server.ConnectionString.ShouldBe($"{server.Endpoint},password=open sesame");
         (await server.CliAsync("PING")).Text.ShouldBe("PONG");
-        await using var stranger = await RespConnection.OpenAsync(server.Port, null, TimeSpan.FromSeconds(30));
-        (await stranger.SendAsync("GET", "x").ShouldThrowAsync<RedisErrorException>()).Message.ShouldStartWith("NOAUTH");
+        await using var unauthenticated = await RespConnection.OpenAsync(server.Port, null, TimeSpan.FromSeconds(30));
+        (await unauthenticated.SendAsync("GET", "x").ShouldThrowAsync<RedisErrorException>()).Message.ShouldStartWith("NOAUTH");
     }
 
     [Fact]
     [Tier.System]
-    public async Task A_restart_keeps_the_port_and_forgets_the_data()
+    public async Task Restart_preserves_the_port_and_discards_the_data()
     {
         await using var server = await RedisServer.StartAsync();
         var endpoint = server.Endpoint;
@@ -65,7 +65,7 @@ public sealed class RedisServerTests
 
     [Fact]
     [Tier.System]
-    public async Task A_restart_with_an_append_only_file_keeps_the_data()
+    public async Task Restart_with_an_append_only_file_preserves_the_data()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true });
         await server.CliAsync("SET", "key", "value");
@@ -77,7 +77,7 @@ public sealed class RedisServerTests
 
     [Fact]
     [Tier.System]
-    public async Task A_killed_server_is_gone_and_can_be_started_again()
+    public async Task Killed_server_exits_and_can_be_restarted()
     {
         await using var server = await RedisServer.StartAsync();
         var id = server.ProcessId;
@@ -92,22 +92,22 @@ public sealed class RedisServerTests
 
     [Fact]
     [Tier.System]
-    public async Task A_paused_server_answers_only_once_it_is_resumed()
+    public async Task Paused_server_replies_only_after_it_is_resumed()
     {
         await using var server = await RedisServer.StartAsync();
         server.Pause();
 
-        var answer = server.CliAsync("PING");
+        var reply = server.CliAsync("PING");
         await Task.Delay(200);
-        answer.IsCompleted.ShouldBeFalse();
+        reply.IsCompleted.ShouldBeFalse();
 
         server.Resume();
-        (await answer).Text.ShouldBe("PONG");
+        (await reply).Text.ShouldBe("PONG");
     }
 
     [Fact]
     [Tier.System]
-    public async Task A_paused_server_is_disposed_like_any_other()
+    public async Task Disposing_a_paused_server_terminates_its_process()
     {
         var server = await RedisServer.StartAsync();
         var id = server.ProcessId;
@@ -120,7 +120,7 @@ public sealed class RedisServerTests
 
     [Fact]
     [Tier.System] // In the lower tiers, the files of a container aren't visible on the host.
-    public async Task A_disposed_server_leaves_no_files_and_may_be_disposed_again()
+    public async Task Disposing_a_server_deletes_its_files_and_is_idempotent()
     {
         var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true });
         var directory = (await server.CliAsync("CONFIG", "GET", "dir")).Texts[1]!;
@@ -134,24 +134,24 @@ public sealed class RedisServerTests
 
     [Fact]
     [Tier.System]
-    public async Task A_fixed_port_that_is_taken_is_an_error_that_names_it()
+    public async Task Startup_error_includes_the_port_if_a_fixed_port_is_in_use()
     {
         await using var first = await RedisServer.StartAsync();
 
-        var refused = await RedisServer.StartAsync(new RedisServerOptions { Port = first.Port }).ShouldThrowAsync<InvalidOperationException>();
+        var exception = await RedisServer.StartAsync(new RedisServerOptions { Port = first.Port }).ShouldThrowAsync<InvalidOperationException>();
 
-        refused.Message.ShouldContain($"Port {first.Port}");
+        exception.Message.ShouldContain($"Port {first.Port}");
     }
 
     [Fact]
     [Tier.System]
-    public async Task An_argument_that_redis_does_not_know_is_an_error_with_its_log()
+    public async Task Startup_error_includes_the_server_log_if_an_argument_is_unknown()
     {
         var options = new RedisServerOptions { ExtraArguments = ["--no-such-option", "1"] };
 
-        var refused = await RedisServer.StartAsync(options).ShouldThrowAsync<InvalidOperationException>();
+        var exception = await RedisServer.StartAsync(options).ShouldThrowAsync<InvalidOperationException>();
 
-        refused.Message.ShouldContain("no-such-option");
+        exception.Message.ShouldContain("no-such-option");
     }
 
     internal static bool IsRunning(int processId)

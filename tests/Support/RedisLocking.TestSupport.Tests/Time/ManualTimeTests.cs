@@ -6,7 +6,7 @@ public sealed class ManualTimeTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void Advance_MovesBothClocksByTheSame()
+    public void Advance_moves_the_wall_clock_and_the_timestamp_equally()
     {
         var utc = _time.GetUtcNow();
         var timestamp = _time.GetTimestamp();
@@ -18,11 +18,11 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Advance_BelowZero_IsRefused() =>
+    public void Advance_throws_for_a_negative_duration() =>
         Should.Throw<ArgumentOutOfRangeException>(() => _time.Advance(TimeSpan.FromTicks(-1)));
 
     [Fact]
-    public void StepWallClock_LeavesTimestampsAndTimersAlone()
+    public void StepWallClock_does_not_affect_timestamps_or_timers()
     {
         var utc = _time.GetUtcNow();
         var timestamp = _time.GetTimestamp();
@@ -37,7 +37,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Advance_OverSeveralTimers_FiresThemInOrderWithTheClockAtEachOnesDueTime()
+    public void Advance_fires_timers_in_order_with_the_clock_at_each_due_time()
     {
         var start = _time.GetUtcNow();
         var fired = new List<(string, TimeSpan)>();
@@ -52,7 +52,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Advance_OverATimerThatIsArmedOnTheWay_FiresItToo()
+    public void Advance_fires_a_timer_that_is_armed_by_another_callback()
     {
         using var second = Timer(Timeout.InfiniteTimeSpan);
         using var first = _time.CreateTimer(
@@ -64,7 +64,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Advance_OverAPeriodicTimer_FiresItOncePerPeriod()
+    public void Advance_fires_a_periodic_timer_once_per_period()
     {
         using var timer = Timer(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
 
@@ -75,7 +75,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Change_BeforeTheDueTime_CountsFromNow()
+    public void Changed_due_time_is_measured_from_the_current_time()
     {
         using var timer = Timer(TimeSpan.FromSeconds(2));
 
@@ -87,7 +87,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Dispose_OfAnArmedTimer_LeavesNothingBehind()
+    public void Disposed_timer_is_disarmed_and_never_fires()
     {
         var timer = Timer(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
 
@@ -99,7 +99,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void Change_OfADisposedTimer_DoesNothing()
+    public void Changing_a_disposed_timer_has_no_effect()
     {
         var timer = Timer(TimeSpan.FromSeconds(1));
         timer.Dispose();
@@ -110,7 +110,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public async Task CreateTimer_DueAtOnce_FiresWithoutAnAdvanceAndOutsideTheCall()
+    public async Task Timer_that_is_due_immediately_fires_without_Advance()
     {
         var fired = new TaskCompletionSource<int>();
 
@@ -121,7 +121,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public void CreateTimer_WithATimeThatNoRealTimerTakes_IsRefused()
+    public void CreateTimer_throws_for_a_due_time_that_is_out_of_range()
     {
         Should.Throw<ArgumentOutOfRangeException>(() => Timer(TimeSpan.FromDays(60)));
         Should.Throw<ArgumentOutOfRangeException>(() => Timer(TimeSpan.FromSeconds(-2)));
@@ -129,7 +129,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public async Task The_clock_drives_delays_and_cancellation_of_the_framework()
+    public async Task Manual_clock_drives_Task_Delay_and_CancellationTokenSource()
     {
         var delay = Task.Delay(TimeSpan.FromHours(1), _time);
         using var cancellation = new CancellationTokenSource(TimeSpan.FromHours(2), _time);
@@ -144,7 +144,7 @@ public sealed class ManualTimeTests
     }
 
     [Fact]
-    public async Task Threads_that_advance_at_once_fire_every_timer_once()
+    public async Task Concurrent_Advance_calls_fire_each_timer_once()
     {
         var fired = 0;
         var timers = Enumerable.Range(1, 1000)

@@ -12,7 +12,7 @@ public sealed class VendorRedisTests
     [InlineData("redis-cloud-sharded", "CROSSSLOT", "EVAL", "return 1", "2", "a", "b")]
     [InlineData("memorystore", "unknown command", "CLIENT", "ID")]
     [InlineData("dragonfly", "undeclared key", "EVAL", "return redis.call('GET', 'a')", "0")]
-    public async Task A_profile_refuses_what_its_servers_allow(string name, string error, params string[] command)
+    public async Task Profile_rejects_a_command_that_the_underlying_server_allows(string name, string error, params string[] command)
     {
         await using var vendor = await VendorRedis.StartAsync(VendorProfile.All.Single(profile => profile.Name == name));
         await using var redis = await vendor.ConnectAsync();
@@ -22,7 +22,7 @@ public sealed class VendorRedisTests
     }
 
     [Fact]
-    public async Task The_serverless_profile_shows_one_node_and_hides_its_shards()
+    public async Task Serverless_profile_exposes_one_node_and_hides_its_shards()
     {
         await using var vendor = await VendorRedis.StartAsync(VendorProfile.ElastiCacheServerless);
         await using var redis = await vendor.ConnectAsync();
@@ -36,7 +36,7 @@ public sealed class VendorRedisTests
     }
 
     [Fact]
-    public async Task A_cluster_names_only_its_proxies()
+    public async Task Cluster_profile_advertises_only_proxy_endpoints()
     {
         await using var vendor = await VendorRedis.StartAsync(VendorProfile.RedisCloudCluster);
         await using var redis = await vendor.ConnectAsync();
@@ -49,7 +49,7 @@ public sealed class VendorRedisTests
     }
 
     [Fact]
-    public async Task A_failover_keeps_the_data_and_leaves_open_connections_with_the_former_primary_and_a_restart_loses_the_data()
+    public async Task Failover_preserves_data_and_connections_to_the_previous_primary_and_restart_discards_data()
     {
         await using var vendor = await VendorRedis.StartAsync(VendorProfile.ElastiCache, withReplicas: true);
         await using var before = await vendor.ConnectAsync();

@@ -8,7 +8,7 @@ namespace RedisLocking.TestSupport.Tests.Vendors;
 public sealed class VendorRuleTests
 {
     [Fact]
-    public async Task A_refused_command_is_unknown_outside_and_inside_of_scripts_and_aborts_a_transaction()
+    public async Task Rejected_command_is_unknown_inside_and_outside_scripts_and_aborts_a_transaction()
     {
         await using var vendor = await VendorRedis.StartAsync(VendorRule.Refuse("APPEND", "CLIENT ID"));
         await using var redis = await vendor.ConnectAsync();
@@ -24,7 +24,7 @@ public sealed class VendorRuleTests
     }
 
     [Fact]
-    public async Task A_command_that_is_refused_in_scripts_is_raised_by_call_and_returned_by_pcall()
+    public async Task Command_rejected_in_scripts_raises_an_error_from_call_and_returns_it_from_pcall()
     {
         await using var vendor = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"));
         await using var redis = await vendor.ConnectAsync();
@@ -40,7 +40,7 @@ public sealed class VendorRuleTests
     [InlineData("-- a comment\nlocal a = 1\nreturn redis.call('HGET', 'text', 'field')")]
     [InlineData("local call = redis.call\n\ncall('HGET', 'text', 'field')")]
     [InlineData("\n\nreturn nothing.field")]
-    public async Task A_wrapped_script_has_its_own_hash_and_line_numbers(string script)
+    public async Task Wrapped_script_preserves_its_original_hash_and_line_numbers(string script)
     {
 #pragma warning disable CA5350 // Redis identifies cached scripts by their SHA-1.
         var hash = Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(script)));
@@ -57,7 +57,7 @@ public sealed class VendorRuleTests
     }
 
     [Fact]
-    public async Task Scripts_and_transactions_stay_in_one_slot()
+    public async Task Scripts_and_transactions_are_limited_to_one_hash_slot()
     {
         await using var vendor = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         await using var redis = await vendor.ConnectAsync();
@@ -78,7 +78,7 @@ public sealed class VendorRuleTests
     }
 
     [Fact]
-    public async Task A_script_sees_one_shard_and_a_plain_scan_sees_all()
+    public async Task Script_sees_one_shard_while_a_plain_SCAN_sees_all_shards()
     {
         var sameSlot = Enumerable.Range(0, int.MaxValue).Select(number => $"key:{number}").First(key => CommandKeys.SlotOf(key) == CommandKeys.SlotOf("a"));
         await using var vendor = await VendorRedis.StartAsync(VendorRule.OtherSlotsAreMissingInScripts);
@@ -99,7 +99,7 @@ public sealed class VendorRuleTests
     [InlineData("--!df flags=allow-undeclared-keys\n", true)]
     [InlineData("\n --!df flags=disable-atomicity,allow-undeclared-keys\n", true)]
     [InlineData("-- a comment\n--!df flags=allow-undeclared-keys\n", false)]
-    public async Task An_undeclared_key_needs_the_flag_at_the_start_of_the_script(string start, bool isAllowed)
+    public async Task Undeclared_key_requires_the_flag_at_the_start_of_the_script(string start, bool isAllowed)
     {
         await using var vendor = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         await using var redis = await vendor.ConnectAsync();

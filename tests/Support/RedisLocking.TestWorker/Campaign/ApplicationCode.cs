@@ -14,36 +14,36 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
 
     private volatile string[] _parts = [];
     private volatile Action? _fault;
-    private TaskCompletionSource _unplugged = new();
+    private TaskCompletionSource _detached = new();
     private MeterListener? _meters;
     private ActivityListener? _activities;
 
-    public bool IsPlugged => _parts.Length > 0;
+    public bool IsAttached => _parts.Length > 0;
 
     /// <summary>Attaches the specified parts: <c>logger</c>, <c>meters</c>, <c>activities</c>, or <c>lost</c>.</summary>
-    public void Plug(string[] parts)
+    public void Attach(string[] parts)
     {
         _parts = parts;
-        _unplugged = new TaskCompletionSource();
+        _detached = new TaskCompletionSource();
         _meters = parts.Contains("meters") ? ListenToMeters() : null;
         _activities = parts.Contains("activities") ? ListenToActivities() : null;
     }
 
-    /// <summary>Makes each subsequent call block for the specified time, or until <see cref="Unplug"/> is called.</summary>
+    /// <summary>Makes each subsequent call block for the specified time, or until <see cref="Detach"/> is called.</summary>
     public void Delay(TimeSpan delay)
     {
-        var unplugged = _unplugged.Task;
-        _fault = () => unplugged.Wait(delay);
+        var detached = _detached.Task;
+        _fault = () => detached.Wait(delay);
     }
 
     /// <summary>Makes each subsequent call throw.</summary>
     public void Throw() => _fault = () => throw new ApplicationCodeException();
 
-    public void Unplug()
+    public void Detach()
     {
         _fault = null;
         _parts = [];
-        _unplugged.TrySetResult();
+        _detached.TrySetResult();
         _meters?.Dispose();
         _activities?.Dispose();
     }
@@ -62,7 +62,7 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
-    public void Dispose() => Unplug();
+    public void Dispose() => Detach();
 
     private void Run(string part)
     {

@@ -7,7 +7,7 @@ namespace RedisLocking.TestWorker.Campaign;
 internal static class Backlog
 {
     // With one token per waiter, 40 turns per second on each mutex reserve more than the one million tokens per second that the clock provides.
-    private const int Mutexes = 12, CallersOfMutex = 2048;
+    private const int Mutexes = 12, CallersPerMutex = 2048;
 
     // This is longer than LocalPassBudget, so each turn needs new tokens.
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(3);
@@ -15,8 +15,8 @@ internal static class Backlog
 
     public static Task RunAsync(ILockProvider locks, string prefix, TimeSpan ttl)
     {
-        var mutexes = Enumerable.Range(0, Mutexes).Select(number => Kinds.Of(locks, "mutex", FormattableString.Invariant($"{prefix}{number}"), ttl)).ToList();
-        return Task.WhenAll(Enumerable.Range(0, CallersOfMutex).SelectMany(_ => mutexes).Select(CallAsync));
+        var mutexes = Enumerable.Range(0, Mutexes).Select(number => WorkerLocks.Create(locks, "mutex", FormattableString.Invariant($"{prefix}{number}"), ttl)).ToList();
+        return Task.WhenAll(Enumerable.Range(0, CallersPerMutex).SelectMany(_ => mutexes).Select(CallAsync));
     }
 
     private static async Task CallAsync(IDistributedLock mutex)

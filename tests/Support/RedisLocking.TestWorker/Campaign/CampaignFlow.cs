@@ -3,9 +3,9 @@ namespace RedisLocking.TestWorker.Campaign;
 /// <summary>Repeatedly acquires locks based on a seed, writes while holding them, and logs the results.</summary>
 internal sealed class CampaignFlow(FencedRegister register, EventLog log, HolderWatch watch, Random random, CampaignOptions options)
 {
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly Chooser _chooser = new(random, options);
+    private readonly LockChooser _chooser = new(random, options);
 
     // Completes when the results of all background releases have been logged.
     private Task _released = Task.CompletedTask;
@@ -14,8 +14,8 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     {
         while (!stop.IsCancellationRequested)
         {
-            using (var impatient = _chooser.NextCancellation())
-                await TakeAsync(providers.Current, _chooser.Next(), _chooser.NextWait(), impatient.Token);
+            using (var cancellation = _chooser.NextCancellation())
+                await AcquireAndReleaseAsync(providers.Current, _chooser.Next(), _chooser.NextWait(), cancellation.Token);
 
             // Sometimes skip the delay, so that the next acquisition overlaps the pending release.
             if (_released.IsCompleted || random.Next(2) == 0)
@@ -26,17 +26,17 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     }
 
     /// <summary>Repeatedly acquires one lock until <paramref name="stop"/> completes.</summary>
-    public async Task KeepAsync(WorkerProvider provider, Choice choice, Task stop)
+    public async Task RepeatAsync(WorkerProvider provider, LockChoice choice, Task stop)
     {
-        for (; !stop.IsCompleted; await Task.Delay(BetweenAttempts))
-            await TakeAsync(provider, choice, BetweenAttempts, CancellationToken.None);
+        for (; !stop.IsCompleted; await Task.Delay(RetryInterval))
+            await AcquireAndReleaseAsync(provider, choice, RetryInterval, CancellationToken.None);
         await _released;
     }
 
     /// <summary>Acquires, holds and releases once.</summary>
-    public async Task TakeAsync(WorkerProvider provider, Choice choice, TimeSpan wait, CancellationToken impatient)
+    public async Task AcquireAndReleaseAsync(WorkerProvider provider, LockChoice choice, TimeSpan wait, CancellationToken cancellation)
     {
-        if (await AcquireAsync(provider, choice, wait, impatient) is not { } held)
+        if (await AcquireAsync(provider, choice, wait, cancellation) is not { } held)
             return;
 
         await UseAsync(held, choice);
@@ -57,30 +57,30 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     }
 
     /// <summary>Acquires the lock. Returns null if the lock is busy or the store is unavailable.</summary>
-    public Task<HeldLease?> AcquireAsync(WorkerProvider provider, Choice choice, TimeSpan wait, CancellationToken impatient) => AskAsync(
+    public Task<HeldLease?> AcquireAsync(WorkerProvider provider, LockChoice choice, TimeSpan wait, CancellationToken cancellation) => AttemptAsync(
         choice.Parts,
         wait,
-        () => choice.LockOf(provider).TryAcquireAsync(wait, impatient),
+        () => choice.CreateLock(provider).TryAcquireAsync(wait, cancellation),
         failure => provider.IsClosedError(failure) || (choice.InSession && failure is LockLostException or ObjectDisposedException));
 
-    private async Task<HeldLease?> AskAsync(IReadOnlyList<Part> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
+    private async Task<HeldLease?> AttemptAsync(IReadOnlyList<LockChoicePart> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
     {
-        var asked = EventLog.Now;
-        int[] asks = [.. parts.Select(part => log.Asked(asked, part, wait))];
+        var requestedAt = EventLog.Now;
+        int[] attemptIds = [.. parts.Select(part => log.Requested(requestedAt, part, wait))];
         var outcome = "refused";
         try
         {
             if (await acquire() is { } lease)
-                return new HeldLease(log, watch, parts, asks, lease);
+                return new HeldLease(log, watch, parts, attemptIds, lease);
         }
         catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException || isDocumented(failure))
         {
             outcome = "unavailable";
         }
 
-        var answered = EventLog.Now;
-        foreach (var ask in asks)
-            log.Say(outcome, answered, ask);
+        var completedAt = EventLog.Now;
+        foreach (var attemptId in attemptIds)
+            log.LogEvent(outcome, completedAt, attemptId);
         return null;
     }
 
@@ -89,35 +89,35 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     {
         // The Lost token of a replaced lease is never canceled, so it no longer indicates whether the lock is held.
         held.Unwatch();
-        if (!held.Looks("kept"))
+        if (!held.LogIfHeld("kept"))
             return held;
 
-        var upgrades = !held.Parts[0].IsAlone;
+        var upgrades = !held.Parts[0].IsExclusive;
         var wait = upgrades ? _chooser.NextWait() : TimeSpan.Zero;
-        using var impatient = _chooser.NextCancellation();
-        var next = await AskAsync(
+        using var cancellation = _chooser.NextCancellation();
+        var next = await AttemptAsync(
             [held.Parts[0] with { Kind = upgrades ? "write" : "read" }],
             wait,
-            async () => upgrades ? await held.Lease.TryUpgradeAsync(wait, impatient.Token) : await held.Lease.DowngradeAsync(impatient.Token),
+            async () => upgrades ? await held.Lease.TryUpgradeAsync(wait, cancellation.Token) : await held.Lease.DowngradeAsync(cancellation.Token),
             failure => failure is LockLostException || provider.IsClosedError(failure));
         if (next is null)
             return held;
 
         // No other writer can acquire the lock during an upgrade, so the read lease is considered held until the write lease starts.
-        if (upgrades && next.Looks("kept"))
-            held.Say("releasing", next.GrantedAt);
+        if (upgrades && next.LogIfHeld("kept"))
+            held.LogEvent("releasing", next.GrantedAt);
         await held.ReleaseAsync();
         return next;
     }
 
-    private async Task UseAsync(HeldLease held, Choice choice)
+    private async Task UseAsync(HeldLease held, LockChoice choice)
     {
         await held.WriteAsync(register);
         if (!choice.IsProbe)
             await WorkAsync(held);
 
         // Sometimes write without checking the lease. Fencing tokens must protect against such a holder.
-        if (random.Next(4) == 0 || held.Looks("kept"))
+        if (random.Next(4) == 0 || held.LogIfHeld("kept"))
             await held.WriteAsync(register);
     }
 
@@ -125,13 +125,13 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     {
         // Most hold times are short, and many are zero, which lets a newer server release without a script. A few are long enough to require renewal.
         var hold = random.Next(20) == 0
-            ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3
+            ? options.MaxHoldTime * (1 + (2 * random.NextDouble())) / 3
             : TimeSpan.FromMilliseconds(Math.Max(0, random.Next(-15, 30)));
 
         // Checking an expired lease cancels its Lost token. Only a holder that doesn't check can verify that the token is canceled automatically.
-        var looks = random.Next(2) == 0;
-        bool IsHeld() => !held.IsWatched || (looks && watch.HoldersMayLook) ? held.Looks("kept") : held.IsHeldByItsTokens;
-        while ((watch.HoldersStay || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold) && IsHeld())
+        var checksLease = random.Next(2) == 0;
+        bool IsHeld() => !held.IsWatched || (checksLease && watch.CanCheckLeases) ? held.LogIfHeld("kept") : held.IsHeldAccordingToCallbacks;
+        while ((watch.HoldUntilLost || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold) && IsHeld())
             await Task.Delay(random.Next(1, 20));
     }
 }

@@ -7,15 +7,15 @@ namespace RedisLocking.TestWorker.Campaign;
 /// <param name="Seed">The seed for all random choices.</param>
 /// <param name="Flows">The number of async flows that acquire locks concurrently.</param>
 /// <param name="Ttl">The maximum lease TTL for the flows.</param>
-/// <param name="LongestHold">The maximum hold time. Most locks are held for a few milliseconds.</param>
+/// <param name="MaxHoldTime">The maximum hold time. Most locks are held for a few milliseconds.</param>
 /// <param name="Register">The server that stores the fenced registers. No faults are injected into it.</param>
 /// <param name="IsHeldOff">Whether to set <c>RestartHoldOff</c>.</param>
 /// <param name="ReplicaAcks">The value of the <c>ReplicaAcks</c> option.</param>
 /// <param name="ReleasesInBackground">Whether to set <c>ReleaseInBackground</c> and continue before releases complete.</param>
-/// <param name="Trusted">The hash of the certificate to trust, or null if TLS isn't used.</param>
+/// <param name="TrustedCertificateHash">The hash of the certificate to trust, or null if TLS isn't used.</param>
 internal sealed record CampaignOptions(
-    string ConnectionString, int Seed, int Flows, TimeSpan Ttl, TimeSpan LongestHold, string Register,
-    bool IsHeldOff, int ReplicaAcks, bool ReleasesInBackground, string? Trusted)
+    string ConnectionString, int Seed, int Flows, TimeSpan Ttl, TimeSpan MaxHoldTime, string Register,
+    bool IsHeldOff, int ReplicaAcks, bool ReleasesInBackground, string? TrustedCertificateHash)
 {
     private const string Usage = "SEED FLOWS TTL_MS LONGEST_HOLD_MS REGISTER IS_HELD_OFF REPLICA_ACKS IN_BACKGROUND [CERTIFICATE_HASH]";
 
@@ -31,7 +31,7 @@ internal sealed record CampaignOptions(
     };
 
     /// <summary>Returns the requested TTL, or <see cref="Ttl"/> if a hold-off is set, because no TTL can exceed the hold-off.</summary>
-    public TimeSpan TtlUpTo(TimeSpan wanted) => IsHeldOff ? Ttl : wanted;
+    public TimeSpan LimitTtl(TimeSpan requested) => IsHeldOff ? Ttl : requested;
 
     private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(Number(text));
 

@@ -9,7 +9,7 @@ namespace RedisLocking.TestWorker.Campaign;
 /// </summary>
 internal static class CampaignWorker
 {
-    private static readonly TimeSpan BetweenFigures = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
     public static async Task RunAsync(CampaignOptions options)
     {
@@ -19,7 +19,7 @@ internal static class CampaignWorker
         try
         {
             using var registers = await ConnectionMultiplexer.ConnectAsync(options.Register);
-            using var connection = options.Trusted is { } hash ? await ConnectAsync(options.ConnectionString, hash) : null;
+            using var connection = options.TrustedCertificateHash is { } hash ? await ConnectAsync(options.ConnectionString, hash) : null;
             var watch = new HolderWatch(log, application);
             await using (var providers = new Providers(() => Open(options, connection, application), log, watch, options))
             {
@@ -37,7 +37,7 @@ internal static class CampaignWorker
                 await Task.WhenAll(flows);
             }
 
-            log.Figures();
+            log.LogResourceUsage();
         }
         catch (Exception failure)
         {
@@ -50,8 +50,8 @@ internal static class CampaignWorker
     {
         while (!stop.IsCancellationRequested)
         {
-            log.Figures();
-            await Task.Delay(BetweenFigures, CancellationToken.None);
+            log.LogResourceUsage();
+            await Task.Delay(ReportInterval, CancellationToken.None);
         }
     }
 
@@ -81,7 +81,7 @@ internal static class CampaignWorker
     {
         var options = ConfigurationOptions.Parse(connectionString);
         options.AbortOnConnectFail = false;
-        options.CertificateValidation += (_, shown, _, _) => shown?.GetCertHashString() == hash;
+        options.CertificateValidation += (_, certificate, _, _) => certificate?.GetCertHashString() == hash;
         return await ConnectionMultiplexer.ConnectAsync(options);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class Commands(
                 watch.Starve(Milliseconds(length));
                 break;
             case ["stay"]:
-                watch.HoldersStay = true;
+                watch.HoldUntilLost = true;
                 break;
             case ["probe", var prefix]:
                 Probe(prefix, () => _probes.RunAsync(prefix, healed));
@@ -53,13 +53,13 @@ internal sealed class Commands(
                 Probe(prefix, () => ManyTtls.RunAsync(providers, createFlow(0), prefix, options));
                 break;
             case ["keep", var name, var how]:
-                Start(() => createFlow(0).KeepAsync(providers.Current, Choice.One("mutex", name, options.Ttl) with { InSession = how == "session" }, healed));
+                Start(() => createFlow(0).RepeatAsync(providers.Current, LockChoice.One("mutex", name, options.Ttl) with { InSession = how == "session" }, healed));
                 break;
             case ["replace", var delay]:
                 _running.Add(LogFailureAsync(providers.ReplaceAsync(Milliseconds(delay))));
                 break;
             case ["plug", .. var parts]:
-                application.Plug(parts);
+                application.Attach(parts);
                 break;
             case ["delay", var length]:
                 application.Delay(Milliseconds(length));
@@ -80,8 +80,8 @@ internal sealed class Commands(
 
     private void Heal()
     {
-        application.Unplug();
-        watch.HoldersStay = false;
+        application.Detach();
+        watch.HoldUntilLost = false;
         _healed.SetResult();
         _healed = new TaskCompletionSource();
     }

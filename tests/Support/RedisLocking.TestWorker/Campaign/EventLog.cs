@@ -9,23 +9,23 @@ namespace RedisLocking.TestWorker.Campaign;
 internal sealed class EventLog(TextWriter output)
 {
     private readonly Lock _gate = new();
-    private int _asks;
+    private int _lastAttemptId;
 
     public static long Now => TimeProvider.System.GetTimestamp();
 
-    public int Asked(long at, Part part, TimeSpan wait)
+    public int Requested(long at, LockChoicePart part, TimeSpan wait)
     {
-        var ask = Interlocked.Increment(ref _asks);
-        Write("asked", at, $"{ask} {part.Name} {part.Kind} {wait.TotalMilliseconds} {part.Options.MinHold?.TotalMilliseconds ?? 0}");
-        return ask;
+        var attemptId = Interlocked.Increment(ref _lastAttemptId);
+        Write("asked", at, $"{attemptId} {part.Name} {part.Kind} {wait.TotalMilliseconds} {part.Options.MinHold?.TotalMilliseconds ?? 0}");
+        return attemptId;
     }
 
-    public void Granted(long at, int ask, ILockLease lease) => Write("granted", at, $"{ask} {lease.LeaseId} {lease.FencingToken}");
+    public void Granted(long at, int attemptId, ILockLease lease) => Write("granted", at, $"{attemptId} {lease.LeaseId} {lease.FencingToken}");
 
     /// <summary>Logs any other event for an acquire attempt or its lease.</summary>
-    public void Say(string word, long at, int ask) => Write(word, at, $"{ask}");
+    public void LogEvent(string eventName, long at, int attemptId) => Write(eventName, at, $"{attemptId}");
 
-    public void Released(long at, int ask, string outcome) => Write("released", at, $"{ask} {outcome}");
+    public void Released(long at, int attemptId, string outcome) => Write("released", at, $"{attemptId} {outcome}");
 
     public void Wrote(long at, string name, FencingToken token, string outcome, long sent) => Write("wrote", at, $"{name} {token} {outcome} {sent}");
 
@@ -33,17 +33,17 @@ internal sealed class EventLog(TextWriter output)
     public void Probed(string prefix) => Write("probed", Now, $"{prefix}");
 
     /// <summary>Logs that a provider's <c>DisposeAsync</c> has completed.</summary>
-    public void Closed(long began) => Write("closed", Now, $"{began}");
+    public void Closed(long startedAt) => Write("closed", Now, $"{startedAt}");
 
     /// <summary>Logs the current resource usage of the process.</summary>
-    public void Figures() =>
+    public void LogResourceUsage() =>
         Write("figures", Now, $"{ThreadPool.ThreadCount} {Timer.ActiveCount} {GC.GetTotalMemory(forceFullCollection: false)}");
 
     public void Failed(Exception failure) => Write("failed", Now, $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}");
 
-    private void Write(string word, long at, FormattableString rest)
+    private void Write(string eventName, long at, FormattableString details)
     {
-        var line = string.Create(CultureInfo.InvariantCulture, $"{word} {at} {rest.ToString(CultureInfo.InvariantCulture)} .");
+        var line = string.Create(CultureInfo.InvariantCulture, $"{eventName} {at} {details.ToString(CultureInfo.InvariantCulture)} .");
         lock (_gate)
         {
             output.WriteLine(line);

@@ -5,27 +5,27 @@ internal sealed class HeldLease
 {
     private readonly EventLog _log;
     private readonly HolderWatch _watch;
-    private readonly int[] _asks;
+    private readonly int[] _attemptIds;
     private readonly ILockLease[] _leases;
 
-    public HeldLease(EventLog log, HolderWatch watch, IReadOnlyList<Part> parts, int[] asks, ILockLease lease)
+    public HeldLease(EventLog log, HolderWatch watch, IReadOnlyList<LockChoicePart> parts, int[] attemptIds, ILockLease lease)
     {
         _log = log;
         _watch = watch;
-        _asks = asks;
+        _attemptIds = attemptIds;
         Parts = parts;
         Lease = lease;
-        _leases = [.. parts.Select(part => lease.Parts.FirstOrDefault(one => one.Name.ToString() == part.Name) ?? lease)];
-        foreach (var (ask, one) in asks.Zip(_leases))
+        _leases = [.. parts.Select(part => lease.Parts.FirstOrDefault(partLease => partLease.Name.ToString() == part.Name) ?? lease)];
+        foreach (var (attemptId, partLease) in attemptIds.Zip(_leases))
         {
-            log.Granted(GrantedAt, ask, one);
-            watch.Add(ask, one.Lost);
+            log.Granted(GrantedAt, attemptId, partLease);
+            watch.Add(attemptId, partLease.Lost);
         }
     }
 
     public ILockLease Lease { get; }
 
-    public IReadOnlyList<Part> Parts { get; }
+    public IReadOnlyList<LockChoicePart> Parts { get; }
 
     public long GrantedAt { get; } = EventLog.Now;
 
@@ -33,20 +33,20 @@ internal sealed class HeldLease
     public bool IsWatched { get; private set; } = true;
 
     /// <summary>Gets a value indicating whether no <c>Lost</c> callback has run. The value is valid only while the lease is watched.</summary>
-    public bool IsHeldByItsTokens => _asks.All(_watch.IsHeld);
+    public bool IsHeldAccordingToCallbacks => _attemptIds.All(_watch.IsHeld);
 
     /// <summary>Stops reporting the lease as held. A subsequent loss is still logged.</summary>
     public void Unwatch()
     {
         IsWatched = false;
-        foreach (var ask in _asks)
-            _watch.Remove(ask);
+        foreach (var attemptId in _attemptIds)
+            _watch.Remove(attemptId);
     }
 
     /// <summary>
     /// Logs the event and returns true unless the lease is lost. The clock is read before the check, so all locks were held at the logged time.
     /// </summary>
-    public bool Looks(string word)
+    public bool LogIfHeld(string eventName)
     {
         var at = EventLog.Now;
         try
@@ -59,19 +59,19 @@ internal sealed class HeldLease
             return false; // The Lost callback logs the loss.
         }
 
-        Say(word, at);
+        LogEvent(eventName, at);
         return true;
     }
 
-    public void Say(string word, long at)
+    public void LogEvent(string eventName, long at)
     {
-        foreach (var ask in _asks)
-            _log.Say(word, at, ask);
+        foreach (var attemptId in _attemptIds)
+            _log.LogEvent(eventName, at, attemptId);
     }
 
     public async Task WriteAsync(FencedRegister register)
     {
-        foreach (var (part, lease) in Parts.Zip(_leases).Where(pair => pair.First.IsAlone))
+        foreach (var (part, lease) in Parts.Zip(_leases).Where(pair => pair.First.IsExclusive))
             await register.WriteAsync(part.Name, lease.FencingToken);
     }
 
@@ -79,7 +79,7 @@ internal sealed class HeldLease
     public void BeginRelease()
     {
         Unwatch();
-        _ = Looks("releasing");
+        _ = LogIfHeld("releasing");
     }
 
     /// <summary>Releases the lease, or waits for the release that disposal started, and logs the result.</summary>
@@ -96,7 +96,7 @@ internal sealed class HeldLease
         }
 
         var at = EventLog.Now;
-        foreach (var ask in _asks)
-            _log.Released(at, ask, outcome);
+        foreach (var attemptId in _attemptIds)
+            _log.Released(at, attemptId, outcome);
     }
 }

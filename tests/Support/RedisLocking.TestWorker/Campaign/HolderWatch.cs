@@ -11,9 +11,9 @@ internal sealed class HolderWatch
 {
     // The number of rounds by which a callback can be late. Rounds are used instead of time, because a paused process or a busy machine delays this
     // thread and the library's threads equally.
-    private const int RoundsOfGrace = 20;
+    private const int GraceRounds = 20;
 
-    private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(15);
+    private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(15);
 
     private readonly ConcurrentDictionary<int, (long Since, CancellationToken Lost)> _held = [];
     private readonly EventLog _log;
@@ -29,7 +29,7 @@ internal sealed class HolderWatch
     /// <summary>
     /// Gets or sets a value indicating whether holders retain their leases until they're lost, so that a fault affects leases that need renewal.
     /// </summary>
-    public bool HoldersStay
+    public bool HoldUntilLost
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
@@ -38,17 +38,17 @@ internal sealed class HolderWatch
     /// <summary>
     /// Gets a value indicating whether holders can check their leases. During an application code fault, they rely only on the <c>Lost</c> token.
     /// </summary>
-    public bool HoldersMayLook => !_application.IsPlugged;
+    public bool CanCheckLeases => !_application.IsAttached;
 
-    public void Add(int ask, CancellationToken lost)
+    public void Add(int attemptId, CancellationToken lost)
     {
-        _held[ask] = (EventLog.Now, lost);
+        _held[attemptId] = (EventLog.Now, lost);
         try
         {
             lost.Register(() =>
             {
-                Remove(ask);
-                _log.Say("lost", EventLog.Now, ask);
+                Remove(attemptId);
+                _log.LogEvent("lost", EventLog.Now, attemptId);
                 _application.OnLost();
             });
         }
@@ -58,42 +58,42 @@ internal sealed class HolderWatch
         }
     }
 
-    public bool IsHeld(int ask) => _held.ContainsKey(ask);
+    public bool IsHeld(int attemptId) => _held.ContainsKey(attemptId);
 
-    public void Remove(int ask) => _held.TryRemove(ask, out _);
+    public void Remove(int attemptId) => _held.TryRemove(attemptId, out _);
 
     /// <summary>
     /// Blocks the thread pool for the specified time. Meanwhile, a lease is reported as held until its <c>Lost</c> token is canceled, with no grace
     /// period.
     /// </summary>
-    public void Starve(TimeSpan length)
+    public void Starve(TimeSpan duration)
     {
         using var blocked = new BlockedPool();
-        for (var began = EventLog.Now; TimeProvider.System.GetElapsedTime(began) < length; Thread.Sleep(5))
+        for (var started = EventLog.Now; TimeProvider.System.GetElapsedTime(started) < duration; Thread.Sleep(5))
         {
-            foreach (var (ask, (_, lost)) in _held)
+            foreach (var (attemptId, (_, lost)) in _held)
             {
                 // Read the clock first, so that the lease was still held at the logged time.
                 var at = EventLog.Now;
                 if (!lost.IsCancellationRequested)
-                    _log.Say("kept", at, ask);
+                    _log.LogEvent("kept", at, attemptId);
             }
         }
     }
 
     private void Watch()
     {
-        for (var rounds = new Queue<long>(); ; Thread.Sleep(BetweenRounds))
+        for (var rounds = new Queue<long>(); ; Thread.Sleep(RoundInterval))
         {
             rounds.Enqueue(EventLog.Now);
-            if (rounds.Count <= RoundsOfGrace)
+            if (rounds.Count <= GraceRounds)
                 continue;
 
             var at = rounds.Dequeue();
-            foreach (var (ask, (since, _)) in _held)
+            foreach (var (attemptId, (since, _)) in _held)
             {
                 if (since < at)
-                    _log.Say("kept", at, ask);
+                    _log.LogEvent("kept", at, attemptId);
             }
         }
     }

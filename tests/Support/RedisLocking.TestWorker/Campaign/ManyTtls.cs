@@ -10,24 +10,24 @@ internal static class ManyTtls
 
     public static async Task RunAsync(Providers providers, CampaignFlow flow, string prefix, CampaignOptions options)
     {
-        var longest = options.TtlUpTo(options.Ttl * 2);
-        TimeSpan TtlOf(int number) => longest - TimeSpan.FromMilliseconds(number);
+        var maxTtl = options.LimitTtl(options.Ttl * 2);
+        TimeSpan GetTtl(int number) => maxTtl - TimeSpan.FromMilliseconds(number);
 
         await using var other = providers.OpenAnother();
-        if (await AcquireAsync(flow, other, $"{prefix}witness", TtlOf(Leases) / 3) is not { } witness)
+        if (await AcquireAsync(flow, other, $"{prefix}witness", GetTtl(Leases) / 3) is not { } witness)
             return;
 
         var leases = await Task.WhenAll(
             from number in Enumerable.Range(0, Leases)
-            select AcquireAsync(flow, providers.Current, FormattableString.Invariant($"{prefix}{number}"), TtlOf(number)));
-        await Task.Delay(longest);
+            select AcquireAsync(flow, providers.Current, FormattableString.Invariant($"{prefix}{number}"), GetTtl(number)));
+        await Task.Delay(maxTtl);
         await Task.WhenAll(leases.OfType<HeldLease>().Select(ReleaseAsync));
         await ReleaseAsync(witness);
     }
 
     private static async Task<HeldLease?> AcquireAsync(CampaignFlow flow, WorkerProvider provider, string name, TimeSpan ttl)
     {
-        var held = await flow.AcquireAsync(provider, Choice.One("mutex", name, ttl), TimeSpan.Zero, CancellationToken.None);
+        var held = await flow.AcquireAsync(provider, LockChoice.One("mutex", name, ttl), TimeSpan.Zero, CancellationToken.None);
         held?.Unwatch(); // The watch would write 20,000 lines a second.
         return held;
     }

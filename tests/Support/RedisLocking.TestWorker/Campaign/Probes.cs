@@ -6,12 +6,12 @@ namespace RedisLocking.TestWorker.Campaign;
 /// </summary>
 internal sealed class Probes(Providers providers, Func<int, CampaignFlow> createFlow, CampaignOptions options)
 {
-    private const int OtherProviders = 3, CallersOfBusyLock = 4;
+    private const int OtherProviders = 3, CallersPerLock = 4;
 
-    private static readonly TimeSpan BetweenProbes = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(3);
 
-    private readonly TimeSpan _ttl = options.TtlUpTo(TimeSpan.FromMinutes(10));
+    private readonly TimeSpan _ttl = options.LimitTtl(TimeSpan.FromMinutes(10));
     private int _started;
 
     /// <summary>Starts probes until <paramref name="stop"/> completes, and then waits for all of them.</summary>
@@ -22,7 +22,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
         {
             var number = Interlocked.Increment(ref _started);
             probes.Add(Task.Run(() => ProbeAsync(prefix, number)));
-            await Task.Delay(BetweenProbes);
+            await Task.Delay(ProbeInterval);
         }
 
         await Task.WhenAll(probes);
@@ -40,38 +40,38 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
             .Select(other => CloseUnderLoadAsync(other, prefix, () => providers.CloseAsync(other, delay))),
     ]);
 
-    private static async Task TakeUntilClosedAsync(WorkerProvider provider, Choice choice, CampaignFlow flow)
+    private static async Task AcquireUntilClosedAsync(WorkerProvider provider, LockChoice choice, CampaignFlow flow)
     {
         for (; !provider.IsClosed; await Task.Delay(1))
-            await flow.TakeAsync(provider, choice, Wait, CancellationToken.None);
+            await flow.AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
     }
 
     private async Task CloseUnderLoadAsync(WorkerProvider provider, string prefix, Func<Task> close)
     {
         var number = Interlocked.Increment(ref _started);
-        var choice = ChoiceOf(prefix, number);
+        var choice = CreateChoice(prefix, number);
 
         // The provider might be new. The first call waits until it's connected.
-        await createFlow(-number).TakeAsync(provider, choice, Wait, CancellationToken.None);
-        var callers = Enumerable.Range(0, CallersOfBusyLock).Select(caller => TakeUntilClosedAsync(provider, choice, createFlow(-number - caller)));
+        await createFlow(-number).AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
+        var callers = Enumerable.Range(0, CallersPerLock).Select(caller => AcquireUntilClosedAsync(provider, choice, createFlow(-number - caller)));
         await Task.WhenAll([.. callers, close()]);
     }
 
     private async Task ProbeAsync(string prefix, int number)
     {
         var provider = providers.Current;
-        var choice = ChoiceOf(prefix, number);
+        var choice = CreateChoice(prefix, number);
 
         // A second caller queues behind the first, so it either receives a handoff or calls Redis after the first caller fails.
-        var first = createFlow(options.Flows + number).TakeAsync(provider, choice, TimeSpan.Zero, CancellationToken.None);
+        var first = createFlow(options.Flows + number).AcquireAndReleaseAsync(provider, choice, TimeSpan.Zero, CancellationToken.None);
         if (number % 2 == 0)
-            await createFlow(-number).TakeAsync(provider, choice, Wait, CancellationToken.None);
+            await createFlow(-number).AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
         await first;
     }
 
-    private Choice ChoiceOf(string prefix, int number)
+    private LockChoice CreateChoice(string prefix, int number)
     {
         var kind = number % 3 == 0 && !options.IsQuorum ? "write" : "mutex";
-        return Choice.One(kind, FormattableString.Invariant($"{prefix}{number}"), _ttl) with { IsProbe = true };
+        return LockChoice.One(kind, FormattableString.Invariant($"{prefix}{number}"), _ttl) with { IsProbe = true };
     }
 }

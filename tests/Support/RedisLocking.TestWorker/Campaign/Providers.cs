@@ -41,9 +41,9 @@ internal sealed class Providers : IAsyncDisposable
     public async Task CloseAsync(WorkerProvider provider, TimeSpan delay)
     {
         await Task.Delay(delay);
-        var began = EventLog.Now;
+        var started = EventLog.Now;
         await provider.DisposeAsync();
-        _log.Closed(began);
+        _log.Closed(started);
     }
 
     public async ValueTask DisposeAsync()

@@ -3,7 +3,7 @@ namespace RedisLocking.TestWorker.Campaign;
 /// <summary>Wraps a provider and its current session. Both can be closed while flows are using them.</summary>
 internal sealed class WorkerProvider(ILockProvider locks) : IAsyncDisposable
 {
-    private static readonly TimeSpan BetweenSessions = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     private Task _sessions = Task.CompletedTask;
     private volatile ILockSession? _session;
@@ -21,7 +21,7 @@ internal sealed class WorkerProvider(ILockProvider locks) : IAsyncDisposable
     public bool IsClosedError(Exception failure) => failure is ObjectDisposedException && _isClosed;
 
     /// <summary>
-    /// Opens sessions sequentially. Each is closed when it's lost, or after a few seconds unless <see cref="HolderWatch.HoldersStay"/> is set.
+    /// Opens sessions sequentially. Each is closed when it's lost, or after a few seconds unless <see cref="HolderWatch.HoldUntilLost"/> is set.
     /// </summary>
     public void StartSessions(TimeSpan ttl, Random random, HolderWatch watch) => _sessions = Task.Run(async () =>
     {
@@ -33,7 +33,7 @@ internal sealed class WorkerProvider(ILockProvider locks) : IAsyncDisposable
             }
             catch (Exception failure) when (failure is LockUnavailableException || IsClosedError(failure))
             {
-                await Task.Delay(BetweenSessions);
+                await Task.Delay(RetryInterval);
             }
         }
     });
@@ -51,7 +51,7 @@ internal sealed class WorkerProvider(ILockProvider locks) : IAsyncDisposable
         _session = session;
         do
             await Task.Delay(length, session.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        while (watch.HoldersStay && !session.Lost.IsCancellationRequested);
+        while (watch.HoldUntilLost && !session.Lost.IsCancellationRequested);
         _session = null;
     }
 }

@@ -14,13 +14,13 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
-    private static readonly string Built = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-        .Single(one => one.Key == "TestWorker").Value!;
+    private static readonly string DefaultPath = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Single(attribute => attribute.Key == "TestWorker").Value!;
 
-    private static readonly string OnLeastClient = Path.GetFullPath(Path.Combine(Built, "..", "..", "least-client", Path.GetFileName(Built)));
+    private static readonly string MinClientPath = Path.GetFullPath(Path.Combine(DefaultPath, "..", "..", "least-client", Path.GetFileName(DefaultPath)));
 
     // The worker uses the same StackExchange.Redis version as the tests. See LeastClient.targets.
-    private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? OnLeastClient : Built;
+    private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? MinClientPath : DefaultPath;
 
     private readonly Process _process;
 
@@ -35,8 +35,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
         LaunchAsync(Assembly, connectionString, arguments);
 
     /// <summary>Starts a worker that uses the minimum supported StackExchange.Redis version, regardless of the version that the tests use.</summary>
-    public static Task<WorkerProcess> StartOnLeastClientAsync(string connectionString, params IEnumerable<string> arguments) =>
-        LaunchAsync(OnLeastClient, connectionString, arguments);
+    public static Task<WorkerProcess> StartWithMinClientAsync(string connectionString, params IEnumerable<string> arguments) =>
+        LaunchAsync(MinClientPath, connectionString, arguments);
 
     private static async Task<WorkerProcess> LaunchAsync(string assembly, string connectionString, IEnumerable<string> arguments)
     {

@@ -8,10 +8,10 @@ namespace RedisLocking.TestWorker.Elections;
 /// </summary>
 internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer connection, Action<string> write)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     // The timeout for a transaction whose connection was closed.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(1);
 
     private volatile ILeadership? _leadership;
 
@@ -37,7 +37,7 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
     {
         ILeadership? leadership;
         while ((leadership = _leadership) is null || leadership.FencingToken < token)
-            await Task.Delay(Pause);
+            await Task.Delay(PollInterval);
 
         write($"resigned {(leadership.FencingToken == token && await leadership.ResignAsync() ? "true" : "false")}");
     }
@@ -55,7 +55,7 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
             }
             catch (LockUnavailableException)
             {
-                await Task.Delay(Pause);
+                await Task.Delay(PollInterval);
             }
         }
     }
@@ -67,9 +67,9 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
             try
             {
                 var transaction = connection.GetDatabase().CreateTransaction();
-                await leadership.GuardAsync(transaction).WaitAsync(Patience);
+                await leadership.GuardAsync(transaction).WaitAsync(TransactionTimeout);
                 _ = transaction.ListRightPushAsync(list, leadership.FencingToken.Value);
-                await transaction.ExecuteAsync().WaitAsync(Patience);
+                await transaction.ExecuteAsync().WaitAsync(TransactionTimeout);
             }
             catch (LockLostException)
             {
@@ -81,7 +81,7 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
                 // The outcome of the write is unknown. The next write determines whether this candidate is still the leader.
             }
 
-            await Task.Delay(Pause);
+            await Task.Delay(PollInterval);
         }
     }
 }

@@ -25,7 +25,7 @@ internal static class JobWorker
         var time = new ClockAhead(ahead);
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = TimeSpan.FromSeconds(30) }, time);
         Console.WriteLine("ready");
-        await (scheduler == "cron" ? RunCronAsync(locks, time) : RunOwnAsync(locks.Job(Name, new() { MaxAttempts = MaxAttempts, Lease = Lease }), time, first));
+        await (scheduler == "cron" ? RunCronAsync(locks, time) : RunCustomSchedulerAsync(locks.Job(Name, new() { MaxAttempts = MaxAttempts, Lease = Lease }), time, first));
     }
 
     private static Task RunCronAsync(ILockProvider locks, TimeProvider time)
@@ -39,7 +39,7 @@ internal static class JobWorker
         return builder.Build().RunAsync();
     }
 
-    private static async Task RunOwnAsync(IDistributedJob job, TimeProvider time, DateTimeOffset occurrence)
+    private static async Task RunCustomSchedulerAsync(IDistributedJob job, TimeProvider time, DateTimeOffset occurrence)
     {
         while (true)
         {

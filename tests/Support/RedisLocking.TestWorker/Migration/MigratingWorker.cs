@@ -9,20 +9,20 @@ namespace RedisLocking.TestWorker.Migration;
 /// Acquires locks in two concurrent loops, and fails if it detects a second holder. For each input line "work", it writes "worked" after five
 /// more rounds. After any other input, it completes the current rounds and writes "ended".
 /// </summary>
-internal sealed class MigratingWorker(MigratingServer server, IDatabase database)
+internal sealed class MigratingWorker(MigratingInstance server, IDatabase database)
 {
     private const int Flows = 2;
-    private const int RoundsEach = 5;
+    private const int RoundsPerRequest = 5;
 
     // Each round acquires one of these sets of locks. All sets use the same order, to avoid deadlocks.
-    private static readonly string[][] Work = [["a"], ["b"], ["a", "b"], ["b", "c"], ["a", "c"]];
+    private static readonly string[][] LockSets = [["a"], ["b"], ["a", "b"], ["b", "c"], ["a", "c"]];
 
     private readonly Channel<string> _rounds = Channel.CreateUnbounded<string>();
-    private volatile bool _stops;
+    private volatile bool _isStopping;
 
     public static async Task RunAsync(string connectionString, Deployment deployment)
     {
-        await using var server = await MigratingServer.StartAsync(connectionString, deployment);
+        await using var server = await MigratingInstance.StartAsync(connectionString, deployment);
         await using var connection = await ConnectionMultiplexer.ConnectAsync(connectionString);
         await new MigratingWorker(server, connection.GetDatabase()).RunAsync();
     }
@@ -33,7 +33,7 @@ internal sealed class MigratingWorker(MigratingServer server, IDatabase database
         await Console.Out.WriteLineAsync("ready");
         while (await Console.In.ReadLineAsync() is "work")
         {
-            for (var round = 0; round < RoundsEach; round++)
+            for (var round = 0; round < RoundsPerRequest; round++)
             {
                 // Awaiting the first task that completes also propagates a failure of the loops.
                 var completed = await Task.WhenAny(flows, _rounds.Reader.ReadAsync().AsTask());
@@ -43,16 +43,16 @@ internal sealed class MigratingWorker(MigratingServer server, IDatabase database
             await Console.Out.WriteLineAsync("worked");
         }
 
-        _stops = true;
+        _isStopping = true;
         await flows;
         await Console.Out.WriteLineAsync("ended");
     }
 
     private async Task WorkAsync()
     {
-        while (!_stops)
+        while (!_isStopping)
         {
-            var names = Work[Random.Shared.Next(Work.Length)];
+            var names = LockSets[Random.Shared.Next(LockSets.Length)];
             await HoldAsync(names);
             await _rounds.Writer.WriteAsync(names[0]);
         }

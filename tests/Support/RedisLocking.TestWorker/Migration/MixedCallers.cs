@@ -10,56 +10,56 @@ internal static class MixedCallers
     private const int Callers = 4;
 
     // The time for all callers to start waiting. If a caller is slower, the case covers less but still passes.
-    private static readonly TimeSpan UntilAllWait = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan CallerStartDelay = TimeSpan.FromMilliseconds(300);
 
     public static void Run(ILockProvider locks)
     {
         var provider = new DistributedSynchronizationProvider(locks);
 
         // This case runs first, while Redis hasn't cached the release script yet.
-        BehindHolder("reader", provider.AcquireReadLockAsync("book"), () => provider.AcquireWriteLock("book"));
-        BehindHolder("mutex", provider.AcquireLockAsync("mutex"), () => provider.AcquireLock("mutex"));
-        BehindHolder("semaphore", provider.AcquireSemaphoreAsync("one", 1), () => provider.AcquireSemaphore("one", 1));
-        BehindHolder("writer", provider.AcquireWriteLockAsync("shelf"), () => provider.AcquireWriteLock("shelf"));
-        BehindLastFreeThread(provider.CreateSemaphore("two", 2));
+        RunBehindHolder("reader", provider.AcquireReadLockAsync("book"), () => provider.AcquireWriteLock("book"));
+        RunBehindHolder("mutex", provider.AcquireLockAsync("mutex"), () => provider.AcquireLock("mutex"));
+        RunBehindHolder("semaphore", provider.AcquireSemaphoreAsync("one", 1), () => provider.AcquireSemaphore("one", 1));
+        RunBehindHolder("writer", provider.AcquireWriteLockAsync("shelf"), () => provider.AcquireWriteLock("shelf"));
+        RunBehindLastFreeThread(provider.CreateSemaphore("two", 2));
     }
 
-    private static void BehindHolder(string name, ValueTask<IDistributedSynchronizationHandle> holding, Func<IDisposable> acquire)
+    private static void RunBehindHolder(string name, ValueTask<IDistributedSynchronizationHandle> holding, Func<IDisposable> acquire)
     {
         var holder = holding.AsTask().Result;
-        Case(name, Callers, _ => acquire().Dispose(), meanwhile: () =>
+        RunCase(name, Callers, _ => acquire().Dispose(), concurrentAction: () =>
         {
-            Thread.Sleep(UntilAllWait);
+            Thread.Sleep(CallerStartDelay);
             _ = holder.DisposeAsync().AsTask();
         });
     }
 
     // The last free pool thread processes the semaphore's steps while the callers queue theirs. A metrics callback blocks it there.
-    private static void BehindLastFreeThread(IDistributedSemaphore semaphore)
+    private static void RunBehindLastFreeThread(IDistributedSemaphore semaphore)
     {
         var passed = semaphore.AcquireAsync().AsTask().Result;
-        var freed = semaphore.TryAcquire()!;
+        var released = semaphore.TryAcquire()!;
         var next = semaphore.AcquireAsync().AsTask();
-        var isKept = new TaskCompletionSource();
-        var mayGoOn = new TaskCompletionSource();
-        using var listener = OnHandOff(() =>
+        var threadBlocked = new TaskCompletionSource();
+        var resume = new TaskCompletionSource();
+        using var listener = ListenForHandoffs(() =>
         {
-            if (isKept.TrySetResult())
-                mayGoOn.Task.Wait();
+            if (threadBlocked.TrySetResult())
+                resume.Task.Wait();
         });
         _ = Task.Run(() => passed.DisposeAsync().AsTask());
-        isKept.Task.Wait();
-        freed.Dispose();
+        threadBlocked.Task.Wait();
+        released.Dispose();
 
-        Case("last free thread", Callers, _ => semaphore.Acquire().Dispose(), meanwhile: () =>
+        RunCase("last free thread", Callers, _ => semaphore.Acquire().Dispose(), concurrentAction: () =>
         {
-            Thread.Sleep(UntilAllWait);
-            mayGoOn.SetResult();
+            Thread.Sleep(CallerStartDelay);
+            resume.SetResult();
         });
         next.Result.Dispose();
     }
 
-    private static MeterListener OnHandOff(Action handle)
+    private static MeterListener ListenForHandoffs(Action handle)
     {
         var listener = new MeterListener
         {

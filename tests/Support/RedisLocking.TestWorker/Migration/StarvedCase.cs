@@ -6,28 +6,28 @@ namespace RedisLocking.TestWorker.Migration;
 /// <summary>Runs synchronous callers on the thread pool, and blocks all other threads of the pool.</summary>
 internal static class StarvedCase
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Runs a case, and writes <c>NAME: ok</c> or the first error.</summary>
     /// <param name="name">The name of the case.</param>
     /// <param name="callers">The number of callers.</param>
     /// <param name="call">The action of each caller, which receives the caller's index.</param>
-    /// <param name="meanwhile">An action that runs on the current thread after the callers have been started.</param>
-    public static void Case(string name, int callers, Action<int> call, Action? meanwhile = null) =>
-        Console.WriteLine($"{name}: {FirstError(callers, call, Patience, meanwhile) ?? "ok"}");
+    /// <param name="concurrentAction">An action that runs on the current thread after the callers have been started.</param>
+    public static void RunCase(string name, int callers, Action<int> call, Action? concurrentAction = null) =>
+        Console.WriteLine($"{name}: {FindFirstError(callers, call, CallTimeout, concurrentAction) ?? "ok"}");
 
-    public static string? FirstError(int callers, Action<int> call, TimeSpan patience, Action? meanwhile = null)
+    public static string? FindFirstError(int callers, Action<int> call, TimeSpan timeout, Action? concurrentAction = null)
     {
         var errors = new ConcurrentQueue<string>();
         var blocked = new TaskCompletionSource();
-        var ended = new TaskCompletionSource();
-        var left = callers;
+        var completed = new TaskCompletionSource();
+        var remaining = callers;
         for (var caller = 0; caller < callers; caller++)
             ThreadPool.UnsafeQueueUserWorkItem(Call, caller, preferLocal: false);
         using var others = new BlockedPool();
         blocked.SetResult();
-        meanwhile?.Invoke();
-        return ended.Task.Wait(patience) ? errors.FirstOrDefault() : "the callers timed out";
+        concurrentAction?.Invoke();
+        return completed.Task.Wait(timeout) ? errors.FirstOrDefault() : "the callers timed out";
 
         void Call(int caller)
         {
@@ -41,8 +41,8 @@ internal static class StarvedCase
                 errors.Enqueue(error.Message);
             }
 
-            if (Interlocked.Decrement(ref left) == 0)
-                ended.SetResult();
+            if (Interlocked.Decrement(ref remaining) == 0)
+                completed.SetResult();
         }
     }
 }

@@ -15,9 +15,9 @@ internal static class StarvedMigrant
 {
     public static async Task RunAsync(string redis, TimeSpan expiry)
     {
-        var patience = TimeSpan.FromSeconds(30);
+        var timeout = TimeSpan.FromSeconds(30);
         await using var connection = await ConnectionMultiplexer.ConnectAsync(redis);
-        using var ours = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = patience, Ttl = TimeSpan.FromMinutes(5) });
+        using var ours = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = timeout, Ttl = TimeSpan.FromMinutes(5) });
         using var redLocks = RedLockFactory.Create([new RedLockMultiplexer(connection)]);
         var both = ours.TogetherWith(new RedisDistributedSynchronizationProvider(connection.GetDatabase(), options => options.Expiry(expiry)));
         IDistributedLock[] locks =
@@ -25,10 +25,10 @@ internal static class StarvedMigrant
             both.Mutex("mutex"), both.ReadLock("reader"), both.WriteLock("writer"), both.Semaphore("permit", 1),
             ours.TogetherWith(redLocks).Mutex("redlock", new LeaseOptions { Ttl = expiry }),
         ];
-        foreach (var one in locks)
+        foreach (var distributedLock in locks)
         {
-            var lease = await one.AcquireAsync(patience);
-            lease.Lost.Register(() => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {one.Name} {TimeProvider.System.GetTimestamp()}")));
+            var lease = await distributedLock.AcquireAsync(timeout);
+            lease.Lost.Register(() => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {distributedLock.Name} {TimeProvider.System.GetTimestamp()}")));
         }
 
         await Task.Factory.StartNew(Block, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

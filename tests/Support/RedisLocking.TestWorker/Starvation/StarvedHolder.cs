@@ -14,26 +14,26 @@ namespace RedisLocking.TestWorker.Starvation;
 internal static class StarvedHolder
 {
     // On a busy machine, the first call of a new process can take much longer than the default deadline.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(30);
 
     /// <summary>Acquires the locks and reports their loss.</summary>
     /// <param name="redis">The endpoint, as HOST:PORT.</param>
     /// <param name="client"><c>own</c> if the provider creates its client, or <c>given</c> if a client is passed to it.</param>
     /// <param name="ttl">The lease TTL.</param>
-    /// <param name="length">How long the threads are blocked.</param>
-    public static async Task RunAsync(string redis, string client, TimeSpan ttl, TimeSpan length)
+    /// <param name="duration">How long the threads are blocked.</param>
+    public static async Task RunAsync(string redis, string client, TimeSpan ttl, TimeSpan duration)
     {
         using var given = client == "given" ? await ConnectionMultiplexer.ConnectAsync(redis) : null;
         await using var locks = given is null
-            ? new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, Ttl = ttl, OperationDeadline = Patience })
-            : new RedisLockProvider(given, new RedisLockOptions { Ttl = ttl, OperationDeadline = Patience });
+            ? new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, Ttl = ttl, OperationDeadline = CallDeadline })
+            : new RedisLockProvider(given, new RedisLockOptions { Ttl = ttl, OperationDeadline = CallDeadline });
         await using var kept = await locks.Mutex("kept").AcquireAsync(TimeSpan.Zero);
         await using var limited = await locks.Mutex("limited", new LeaseOptions { MaxHold = ttl * 1.5 }).AcquireAsync(TimeSpan.Zero);
         await using var both = await locks.AllOf("one", "two").AcquireAsync(TimeSpan.Zero);
         try
         {
             await locks.Mutex("run").RunAsync((_, stop) => WatchAsync(
-                new() { ["kept"] = kept.Lost, ["limited"] = limited.Lost, ["both"] = both.Lost, ["run"] = stop }, length));
+                new() { ["kept"] = kept.Lost, ["limited"] = limited.Lost, ["both"] = both.Lost, ["run"] = stop }, duration));
         }
         catch (LockLostException)
         {
@@ -43,7 +43,7 @@ internal static class StarvedHolder
         await Console.Out.WriteLineAsync("ended");
     }
 
-    private static Task WatchAsync(Dictionary<string, CancellationToken> tokens, TimeSpan length)
+    private static Task WatchAsync(Dictionary<string, CancellationToken> tokens, TimeSpan duration)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(() =>
@@ -51,16 +51,16 @@ internal static class StarvedHolder
             Console.WriteLine("ready");
             Console.ReadLine();
             using (new BlockedPool())
-                Watch(tokens, length);
+                Watch(tokens, duration);
             ended.SetResult();
         }).Start();
         return ended.Task;
     }
 
-    private static void Watch(Dictionary<string, CancellationToken> tokens, TimeSpan length)
+    private static void Watch(Dictionary<string, CancellationToken> tokens, TimeSpan duration)
     {
         Console.WriteLine("blocked");
-        for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < length; Thread.Sleep(1))
+        for (var started = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(started) < duration; Thread.Sleep(1))
         {
             foreach (var (name, token) in tokens)
             {

@@ -7,31 +7,31 @@ namespace RedisLocking.Chart.Tests.Image;
 public sealed partial class DockerfileTests(ChartTools tools)
 {
     /// <summary>The lines of the last build stage, which produces the published image.</summary>
-    private static readonly string[] Shipped = File.ReadAllText(Path.Combine(RepositoryFolder.Root, "src", "RedisLocking.Server", "Dockerfile"))
+    private static readonly string[] FinalStage = File.ReadAllText(Path.Combine(RepositoryFolder.Root, "src", "RedisLocking.Server", "Dockerfile"))
         .Split("\nFROM ")[^1].Split('\n');
 
     [Fact]
-    public void It_adds_nothing_to_the_runtime_but_the_service() =>
-        Shipped.Where(line => line.StartsWith("RUN", StringComparison.Ordinal) || line.StartsWith("COPY", StringComparison.Ordinal))
+    public void Image_adds_only_the_service_to_the_runtime_image() =>
+        FinalStage.Where(line => line.StartsWith("RUN", StringComparison.Ordinal) || line.StartsWith("COPY", StringComparison.Ordinal))
             .ShouldBe(["COPY --from=build /application ."]);
 
     [Fact]
-    public void It_runs_the_service_as_a_user_without_rights()
+    public void Image_runs_the_service_as_a_non_root_user()
     {
-        Shipped.ShouldContain("USER $APP_UID");
+        FinalStage.ShouldContain("USER $APP_UID");
         Programs().ShouldAllBe(program => program == "dotnet RedisLocking.Server.dll" || program == "dotnet RedisLocking.Server.dll healthcheck");
         File.Exists(Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll")).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task Its_port_is_the_one_that_the_chart_opens()
+    public async Task Image_exposes_the_port_that_the_chart_uses()
     {
-        var ports = (await tools.RenderAsync()).PodOf("Deployment", "locks-redis-locking").Containers.Single().Ports;
+        var ports = (await tools.RenderAsync()).GetPod("Deployment", "locks-redis-locking").Containers.Single().Ports;
 
-        Shipped.ShouldContain($"EXPOSE {ports.First()["containerPort"]}");
+        FinalStage.ShouldContain($"EXPOSE {ports.First()["containerPort"]}");
     }
 
-    private static IEnumerable<string> Programs() => Shipped.Select(line => Program().Match(line)).Where(match => match.Success)
+    private static IEnumerable<string> Programs() => FinalStage.Select(line => Program().Match(line)).Where(match => match.Success)
         .Select(match => string.Join(' ', match.Groups[1].Value.Split(", ").Select(part => part.Trim('"'))));
 
     [GeneratedRegex(@"(?:CMD|ENTRYPOINT) \[(.+)\]$")]

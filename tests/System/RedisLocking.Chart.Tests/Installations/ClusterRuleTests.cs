@@ -6,26 +6,26 @@ namespace RedisLocking.Chart.Tests.Installations;
 /// <summary>Tests the chart's network policy, disruption budget, security context and ingress path.</summary>
 public sealed class ClusterRuleTests(ChartTools tools)
 {
-    private const string NobodyTests = "apiKeys: { existingSecret: keys }";
+    private const string WithoutTestPod = "apiKeys: { existingSecret: keys }";
 
     [Theory]
-    [InlineData("{ networkPolicy: { clients: [] }, " + NobodyTests + " }", "metrics")]
-    [InlineData("{ networkPolicy: { clients: [], monitoring: [] }, " + NobodyTests + " }", "")]
+    [InlineData("{ networkPolicy: { clients: [] }, " + WithoutTestPod + " }", "metrics")]
+    [InlineData("{ networkPolicy: { clients: [], monitoring: [] }, " + WithoutTestPod + " }", "")]
     [InlineData("{ networkPolicy: { clients: [] } }", "http, metrics")]
-    public async Task Without_clients_nobody_is_let_in(string values, string ports)
+    public async Task Network_policy_has_no_ingress_rule_for_an_empty_peer_list(string values, string ports)
     {
-        var rules = (await tools.RenderAsync(values)).The("NetworkPolicy", "locks-redis-locking").Spec!["ingress"].Items().ToList();
+        var rules = (await tools.RenderAsync(values)).Get("NetworkPolicy", "locks-redis-locking").Spec!["ingress"].Items().ToList();
 
         string.Join(", ", rules.Select(rule => rule["ports"]![0].Text("port"))).ShouldBe(ports);
         rules.ShouldAllBe(rule => rule["from"].Items().Any());
     }
 
     [Fact]
-    public async Task Nodes_can_be_drained_while_no_server_is_ready() =>
-        (await tools.RenderAsync()).The("PodDisruptionBudget", "locks-redis-locking").Spec.Text("unhealthyPodEvictionPolicy").ShouldBe("AlwaysAllow");
+    public async Task Disruption_budget_allows_evicting_unhealthy_pods() =>
+        (await tools.RenderAsync()).Get("PodDisruptionBudget", "locks-redis-locking").Spec.Text("unhealthyPodEvictionPolicy").ShouldBe("AlwaysAllow");
 
     [Fact]
-    public async Task Where_the_cluster_chooses_the_users_no_pod_names_one()
+    public async Task Pods_specify_no_user_or_group_when_the_values_are_null()
     {
         const string chosen = "podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null }";
 
@@ -39,10 +39,10 @@ public sealed class ClusterRuleTests(ChartTools tools)
     [InlineData("/", null)]
     [InlineData("/tools/locks/", "/tools/locks")]
     [InlineData("/locks(/|$)(.*)", "/locks")]
-    public async Task The_service_knows_the_path_of_the_ingress(string path, string? expected)
+    public async Task Ingress_path_becomes_the_PathBase_of_the_service(string path, string? expected)
     {
         var chart = await tools.RenderAsync($"ingress: {{ enabled: true, hosts: [{{ host: one.example, path: '{path}' }}, {{ host: two.example }}] }}");
 
-        chart.PodOf("Deployment", "locks-redis-locking").Containers.Single().Variable("Service__PathBase").ShouldBe(expected);
+        chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().Variable("Service__PathBase").ShouldBe(expected);
     }
 }

@@ -40,8 +40,8 @@ public sealed class CustomizationTests(ChartTools tools)
                 requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: kubernetes.io/hostname, labelSelector: {} }]
             """);
 
-        var service = chart.PodOf("Deployment", Name).Spec;
-        var test = chart.PodOf("Pod", $"{Name}-test").Spec;
+        var service = chart.GetPod("Deployment", Name).Spec;
+        var test = chart.GetPod("Pod", $"{Name}-test").Spec;
         chart.SchemaErrors.ShouldBeEmpty();
         test["nodeSelector"].Text("pool").ShouldBe("locks");
         test["tolerations"].Items().Single().Text("key").ShouldBe("locks");
@@ -54,7 +54,7 @@ public sealed class CustomizationTests(ChartTools tools)
     {
         const string values = "service: { type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8, '2001:db8::/32'] }";
 
-        var service = (await tools.RenderAsync(values)).The("Service", Name);
+        var service = (await tools.RenderAsync(values)).Get("Service", Name);
 
         service.Spec!["loadBalancerSourceRanges"].Items().Select(range => range.ToString()).ShouldBe(["10.0.0.0/8", "2001:db8::/32"]);
         (await tools.RenderNotesAsync(values)).ShouldNotContain("WARNING");
@@ -65,7 +65,7 @@ public sealed class CustomizationTests(ChartTools tools)
     {
         const string values = "service: { type: NodePort, loadBalancerSourceRanges: [10.0.0.0/8] }";
 
-        var service = (await tools.RenderAsync(values)).The("Service", Name);
+        var service = (await tools.RenderAsync(values)).Get("Service", Name);
 
         service.Spec!["loadBalancerSourceRanges"].ShouldBeNull();
         (await tools.RenderNotesAsync(values)).ShouldContain("WARNING: service.loadBalancerSourceRanges has no effect with service.type=NodePort.");
@@ -91,13 +91,13 @@ public sealed class CustomizationTests(ChartTools tools)
     public async Task Adding_common_annotations_in_an_upgrade_changes_no_workload_spec()
     {
         var installed = await tools.RenderAsync();
-        await using var cluster = await ClusterStandIn.StartAsync(installed);
+        await using var cluster = await FakeCluster.StartAsync(installed);
 
         var upgraded = await tools.RenderUpgradeAsync("commonAnnotations: { cost-center: '42' }", cluster.Kubeconfig);
 
         upgraded.Objects.Where(item => GetAnnotation(item, "cost-center") != "42").ShouldBeEmpty();
         foreach (var workload in installed.Objects.Where(item => item.Kind is "Deployment" or "StatefulSet"))
-            upgraded.The(workload.Kind, workload.Name).Spec!.ToJsonString().ShouldBe(workload.Spec!.ToJsonString());
+            upgraded.Get(workload.Kind, workload.Name).Spec!.ToJsonString().ShouldBe(workload.Spec!.ToJsonString());
     }
 
     [Fact]
@@ -108,10 +108,10 @@ public sealed class CustomizationTests(ChartTools tools)
             service: { annotations: { team: network, tier: "" } }
             """);
 
-        GetAnnotation(chart.The("Service", Name), "team").ShouldBe("network");
-        GetAnnotation(chart.The("Service", Name), "tier").ShouldBe("");
+        GetAnnotation(chart.Get("Service", Name), "team").ShouldBe("network");
+        GetAnnotation(chart.Get("Service", Name), "tier").ShouldBe("");
         chart.Objects.Count(item => GetAnnotation(item, "team") != "common").ShouldBe(1);
-        chart.Of("Secret").Select(secret => GetAnnotation(secret, "argocd.argoproj.io/sync-options")).ShouldBe(["Prune=false", "Prune=false"]);
+        chart.OfKind("Secret").Select(secret => GetAnnotation(secret, "argocd.argoproj.io/sync-options")).ShouldBe(["Prune=false", "Prune=false"]);
         chart.Objects.Where(item => GetAnnotation(item, "helm.sh/hook") == "test").ShouldHaveSingleItem().Kind.ShouldBe("Pod");
     }
 
@@ -144,8 +144,8 @@ public sealed class CustomizationTests(ChartTools tools)
             """);
 
         ChartRules.FindViolations(chart).ShouldBeEmpty();
-        chart.PodOf("Deployment", Name).VolumeNames.ShouldBe(["tmp", "api-keys"]);
-        chart.PodOf("StatefulSet", $"{Name}-redis").Containers.Single().Json.Text("image").ShouldBe("redis:8.0");
+        chart.GetPod("Deployment", Name).VolumeNames.ShouldBe(["tmp", "api-keys"]);
+        chart.GetPod("StatefulSet", $"{Name}-redis").Containers.Single().Json.Text("image").ShouldBe("redis:8.0");
     }
 
     private static string? GetAnnotation(KubeObject item, string name) => item.Json["metadata"]!["annotations"].Text(name);

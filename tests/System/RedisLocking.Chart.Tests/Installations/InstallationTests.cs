@@ -10,7 +10,7 @@ public sealed class InstallationTests(ChartTools tools)
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task What_is_rendered_fits_together(string name)
+    public async Task Rendered_objects_are_valid_and_consistent(string name)
     {
         var installation = Installation.All[name];
 
@@ -19,7 +19,7 @@ public sealed class InstallationTests(ChartTools tools)
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task Lint_finds_nothing(string name)
+    public async Task Helm_lint_reports_no_problems(string name)
     {
         var values = Path.GetTempFileName();
         try

@@ -10,14 +10,14 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 public sealed partial class AlertRuleTests(ChartTools tools)
 {
     [Fact]
-    public async Task By_default_there_are_none_because_a_cluster_may_lack_their_kind() =>
-        (await tools.RenderAsync()).Objects.ShouldNotContain(one => one.Name.EndsWith("-alerts", StringComparison.Ordinal));
+    public async Task Alerts_are_disabled_by_default() =>
+        (await tools.RenderAsync()).Objects.ShouldNotContain(item => item.Name.EndsWith("-alerts", StringComparison.Ordinal));
 
     [Theory]
     [InlineData("''", """namespace="shop", job="locks-redis-locking-metrics" """)]
     [InlineData("""'job="locks"'""", """job="locks" """)]
     [InlineData("""' { job=~"a|b", team != "x%d,{}", } '""", """job=~"a|b", team != "x%d,{}" """)]
-    public async Task Each_metric_is_selected_for_this_installation_alone(string selector, string expected)
+    public async Task Every_metric_in_an_alert_uses_the_installation_selector(string selector, string expected)
     {
         var rules = await RenderAsync($"selector: {selector}");
 
@@ -31,7 +31,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     }
 
     [Fact]
-    public async Task The_manual_lists_each_alert_and_each_has_a_case_in_which_it_fires()
+    public async Task Every_alert_is_documented_and_has_an_incident_test()
     {
         var page = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, "docs", "telemetry.md"));
         var rules = await RenderAsync("");
@@ -41,7 +41,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     }
 
     [Fact]
-    public async Task Values_set_thresholds_add_labels_and_leave_alerts_out()
+    public async Task Values_can_set_thresholds_add_labels_and_disable_alerts()
     {
         var rules = await RenderAsync(
             "ruleLabels: { team: shop, severity: page }, disabled: [RedisLockingRedisFull], thresholds: { waitingRequests: 2000000 }");
@@ -54,11 +54,11 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     }
 
     [Fact]
-    public async Task The_file_has_the_same_rules_also_where_reused_values_lack_the_defaults()
+    public async Task ConfigMap_rules_match_the_PrometheusRule_even_without_default_values()
     {
-        var forOperator = AlertRules.FileOf(await tools.RenderAsync(Values("")));
+        var forOperator = AlertRules.GetRuleFile(await tools.RenderAsync(Values("")));
 
-        var file = AlertRules.FileOf(
+        var file = AlertRules.GetRuleFile(
             await tools.RenderAsync(Values("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
 
         var json = new SerializerBuilder().JsonCompatible().Build().Serialize(new Deserializer().Deserialize<object>(file));
@@ -71,7 +71,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [InlineData(
         "metrics: { alerts: { enabled: true, disabled: [LongQueues] } }",
         "'LongQueues', which is not an alert. The alerts are RedisLockingLeasesLost, ")]
-    public async Task Values_with_which_no_alert_would_work_as_meant_are_refused(string values, string expected) =>
+    public async Task Invalid_alert_values_are_rejected(string values, string expected) =>
         (await tools.TryRenderAsync(values)).Errors.ShouldContain(expected);
 
     private static string Values(string more) => $"metrics: {{ alerts: {{ enabled: true, {more} }} }}";

@@ -7,10 +7,10 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 internal static class AlertRules
 {
     /// <summary>Returns the rule file for Prometheus. The operator writes a PrometheusRule's spec to a file unchanged, and JSON is valid YAML.</summary>
-    public static string FileOf(RenderedChart chart) => chart.Of("PrometheusRule").SingleOrDefault() is { } rule
+    public static string GetRuleFile(RenderedChart chart) => chart.OfKind("PrometheusRule").SingleOrDefault() is { } rule
         ? rule.Spec!.ToJsonString()
-        : chart.Of("ConfigMap").Single(map => map.Name.EndsWith("-alerts", StringComparison.Ordinal)).Data["redis-locking.rules.yaml"];
+        : chart.OfKind("ConfigMap").Single(map => map.Name.EndsWith("-alerts", StringComparison.Ordinal)).Data["redis-locking.rules.yaml"];
 
     public static Dictionary<string, JsonNode> ByName(RenderedChart chart) =>
-        chart.Of("PrometheusRule").Single().Spec!["groups"].Items().Single()["rules"].Items().ToDictionary(rule => rule.Text("alert")!);
+        chart.OfKind("PrometheusRule").Single().Spec!["groups"].Items().Single()["rules"].Items().ToDictionary(rule => rule.Text("alert")!);
 }

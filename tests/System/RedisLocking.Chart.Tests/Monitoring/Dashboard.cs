@@ -17,16 +17,16 @@ internal static partial class Dashboard
         select (panel.Text("title")!, target.Text("expr")!, target.Text("legendFormat")!);
 
     /// <summary>Returns the metrics in an expression, each with its label matchers and grouping labels.</summary>
-    public static IEnumerable<Asked> Read(string expression)
+    public static IEnumerable<MetricReference> Read(string expression)
     {
         var by = By().Matches(expression).SelectMany(match => match.Groups[1].Value.Split(", ")).Where(label => label != "le").ToList();
-        return Selector().Matches(expression).Select(selector => new Asked(
+        return Selector().Matches(expression).Select(selector => new MetricReference(
             selector.Groups["metric"].Value,
             Condition().Matches(selector.Groups["conditions"].Value).Select(condition => (condition.Groups[1].Value, condition.Groups[2].Value)).ToList(),
             by));
     }
 
-    public static IEnumerable<string> LabelsOf(string legend) => Label().Matches(legend).Select(match => match.Groups[1].Value);
+    public static IEnumerable<string> GetLabels(string legend) => Label().Matches(legend).Select(match => match.Groups[1].Value);
 
     [GeneratedRegex("""(?<metric>[a-z_]+)\{(?<conditions>(?:[^}"]|"[^"]*")*)\}""")]
     private static partial Regex Selector();
@@ -42,4 +42,4 @@ internal static partial class Dashboard
 }
 
 /// <summary>Represents a metric that a query uses, with its label matchers and grouping labels.</summary>
-internal sealed record Asked(string Metric, IReadOnlyList<(string Label, string Value)> Conditions, IReadOnlyList<string> By);
+internal sealed record MetricReference(string Metric, IReadOnlyList<(string Label, string Value)> Conditions, IReadOnlyList<string> By);

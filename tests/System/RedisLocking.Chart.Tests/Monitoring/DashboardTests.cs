@@ -15,7 +15,7 @@ public sealed class DashboardTests(ChartTools tools)
     private const string Deadlocks = "Deadlocks";
 
     [Fact]
-    public async Task Every_query_asks_for_metrics_and_labels_that_the_service_exports()
+    public async Task Grafana_queries_use_only_exported_metrics_and_labels()
     {
         var exported = new ExportedMetrics(await MeasureAsync());
 
@@ -24,40 +24,40 @@ public sealed class DashboardTests(ChartTools tools)
         // An "or" expression lists the names that one metric has in different .NET patch versions.
         IEnumerable<string> FindMissing(string expression)
         {
-            var alternatives = expression.Split(" or ").Select(one => Dashboard.Read(one).SelectMany(exported.FindMissing).ToList()).ToList();
+            var alternatives = expression.Split(" or ").Select(item => Dashboard.Read(item).SelectMany(exported.FindMissing).ToList()).ToList();
             return alternatives.Any(missing => missing.Count == 0) ? [] : alternatives[0];
         }
     }
 
     [Fact]
-    public void Every_query_about_the_service_asks_for_the_chosen_servers_and_names_its_lines_by_what_it_sums_by()
+    public void Grafana_queries_filter_by_instance_and_use_grouping_labels_in_their_legends()
     {
         Dashboard.Queries.ShouldNotBeEmpty();
         foreach (var (panel, expression, legend) in Dashboard.Queries.Where(query => query.Panel != Deadlocks))
         {
-            var asked = Dashboard.Read(expression).ToList();
-            asked.ShouldNotBeEmpty(panel);
-            expression.Split("job=~\"$job\", instance=~\"$instance\"").Length.ShouldBe(asked.Count + 1, panel);
-            if (asked.Any(one => one.By.Count > 0))
-                Dashboard.LabelsOf(legend).ShouldBeSubsetOf(asked.SelectMany(one => one.By), panel);
+            var references = Dashboard.Read(expression).ToList();
+            references.ShouldNotBeEmpty(panel);
+            expression.Split("job=~\"$job\", instance=~\"$instance\"").Length.ShouldBe(references.Count + 1, panel);
+            if (references.Any(item => item.By.Count > 0))
+                Dashboard.GetLabels(legend).ShouldBeSubsetOf(references.SelectMany(item => item.By), panel);
         }
     }
 
     [Fact]
-    public void Deadlocks_are_counted_in_all_jobs_because_the_service_has_no_victims() =>
+    public void Deadlock_panel_covers_all_jobs() =>
         Dashboard.Queries.Single(query => query.Panel == Deadlocks).Expression.ShouldEndWith("(redislocking_deadlocks_total) > 0");
 
     [Fact]
-    public void Its_variables_look_for_metrics_that_its_queries_use()
+    public void Grafana_variables_use_the_same_metrics_as_the_queries()
     {
-        var metrics = Dashboard.Queries.SelectMany(query => Dashboard.Read(query.Expression)).Select(asked => asked.Metric).ToHashSet();
+        var metrics = Dashboard.Queries.SelectMany(query => Dashboard.Read(query.Expression)).Select(references => references.Metric).ToHashSet();
 
         Dashboard.Json["templating"]!["list"].Items().Where(variable => variable.Text("type") == "query")
             .Select(variable => variable.Text("definition")!.Split('(', '{', ',')[1]).ShouldBeSubsetOf(metrics);
     }
 
     [Fact]
-    public void Its_panels_have_numbers_of_their_own_and_do_not_overlap()
+    public void Grafana_panels_have_unique_IDs_and_do_not_overlap()
     {
         var panels = Dashboard.Json["panels"].Items().ToList();
         panels.Select(panel => panel["id"]!.GetValue<int>()).ShouldBeUnique();
@@ -65,9 +65,9 @@ public sealed class DashboardTests(ChartTools tools)
     }
 
     [Fact]
-    public async Task The_config_map_holds_it_as_it_is()
+    public async Task ConfigMap_contains_the_unchanged_Grafana_dashboard()
     {
-        var data = (await tools.RenderAsync("metrics: { dashboard: { enabled: true } }")).The("ConfigMap", "locks-redis-locking-dashboard");
+        var data = (await tools.RenderAsync("metrics: { dashboard: { enabled: true } }")).Get("ConfigMap", "locks-redis-locking-dashboard");
 
         JsonNode.DeepEquals(JsonNode.Parse(data.Data["redis-locking.json"]), Dashboard.Json).ShouldBeTrue();
         data.OwnLabels["grafana_dashboard"].ShouldBe("1");
@@ -94,13 +94,13 @@ public sealed class DashboardTests(ChartTools tools)
             ["Metrics__Port"] = metrics,
         });
         using var http = new HttpClient { BaseAddress = service.Address };
-        Task<HttpResponseMessage> Ask(string name, string wait) => http.PostAsJsonAsync($"v1/locks/{name}", new { wait });
+        Task<HttpResponseMessage> AcquireAsync(string name, string wait) => http.PostAsJsonAsync($"v1/locks/{name}", new { wait });
 
-        var lease = await LeaseAsync(await Ask("a", "0s"));
-        (await Ask("a", "0s")).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        var waiter = Ask("a", "30s");
+        var lease = await LeaseAsync(await AcquireAsync("a", "0s"));
+        (await AcquireAsync("a", "0s")).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        var waiter = AcquireAsync("a", "30s");
         await Eventually.BecomesTrueAsync(async () => (await http.GetFromJsonAsync<JsonObject>("v1/locks/a"))!.Text("waiters") == "1", "a request is waiting");
-        (await Ask("a", "1s")).StatusCode.ShouldBe(HttpStatusCode.TooManyRequests);
+        (await AcquireAsync("a", "1s")).StatusCode.ShouldBe(HttpStatusCode.TooManyRequests);
         (await http.PutAsync($"v1/leases/{lease}", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         (await http.DeleteAsync($"v1/leases/{lease}")).StatusCode.ShouldBe(HttpStatusCode.NoContent);
         await LeaseAsync(await waiter.WithPatience());
@@ -113,9 +113,9 @@ public sealed class DashboardTests(ChartTools tools)
         return page;
     }
 
-    private static async Task<string> LeaseAsync(HttpResponseMessage answer)
+    private static async Task<string> LeaseAsync(HttpResponseMessage response)
     {
-        answer.StatusCode.ShouldBe(HttpStatusCode.Created);
-        return (await answer.Content.ReadFromJsonAsync<JsonObject>())!.Text("lease")!;
+        response.StatusCode.ShouldBe(HttpStatusCode.Created);
+        return (await response.Content.ReadFromJsonAsync<JsonObject>())!.Text("lease")!;
     }
 }

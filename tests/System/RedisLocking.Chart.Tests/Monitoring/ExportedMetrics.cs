@@ -6,22 +6,22 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 internal sealed partial class ExportedMetrics(string page)
 {
     /// <summary>The labels that Prometheus adds when it scrapes.</summary>
-    private static readonly string[] Added = ["job", "instance"];
+    private static readonly string[] ScrapeLabels = ["job", "instance"];
 
     private readonly ILookup<string, Dictionary<string, string>> _series = Line().Matches(page).ToLookup(
         line => line.Groups[1].Value,
         line => Label().Matches(line.Groups[2].Value).ToDictionary(label => label.Groups[1].Value, label => label.Groups[2].Value));
 
     /// <summary>Describes the metrics, labels and label values that a query uses but the service doesn't export.</summary>
-    public IEnumerable<string> FindMissing(Asked asked)
+    public IEnumerable<string> FindMissing(MetricReference reference)
     {
-        if (!_series.Contains(asked.Metric))
-            return [$"there is no metric {asked.Metric}; there are {string.Join(", ", _series.Select(metric => metric.Key))}"];
-        var missing = asked.By.Except(Added).Where(label => !_series[asked.Metric].Any(series => series.ContainsKey(label)))
-            .Select(label => $"{asked.Metric} has no label {label}");
-        return _series[asked.Metric].Any(series => asked.Conditions.All(condition => series.GetValueOrDefault(condition.Label) == condition.Value))
+        if (!_series.Contains(reference.Metric))
+            return [$"there is no metric {reference.Metric}; there are {string.Join(", ", _series.Select(metric => metric.Key))}"];
+        var missing = reference.By.Except(ScrapeLabels).Where(label => !_series[reference.Metric].Any(series => series.ContainsKey(label)))
+            .Select(label => $"{reference.Metric} has no label {label}");
+        return _series[reference.Metric].Any(series => reference.Conditions.All(condition => series.GetValueOrDefault(condition.Label) == condition.Value))
             ? missing
-            : [.. missing, $"{asked.Metric} is never {string.Join(" and ", asked.Conditions)}"];
+            : [.. missing, $"{reference.Metric} is never {string.Join(" and ", reference.Conditions)}"];
     }
 
     [GeneratedRegex("""^([a-z_]+)(?:\{(.*)\})? \S+$""", RegexOptions.Multiline)]

@@ -11,10 +11,10 @@ public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedC
     [Theory]
     [MemberData(nameof(Names))]
     public async Task An_incident_fires_its_alerts_and_no_others(string incident) =>
-        (await (await cluster.Played[incident]).FiredAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
+        (await (await cluster.IncidentRuns[incident]).FiredAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
 
     [Fact]
-    public async Task Nothing_fires_or_is_counted_for_an_idle_installation_through_its_start_and_a_rolling_restart()
+    public async Task Idle_installation_fires_no_alert_during_startup_or_a_rolling_restart()
     {
         var idle = await cluster.Idle;
 

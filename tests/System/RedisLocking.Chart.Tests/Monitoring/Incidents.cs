@@ -5,9 +5,9 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Chart.Tests.Monitoring;
 
 /// <summary>Represents an incident and the only alerts that it's expected to fire.</summary>
-/// <param name="PlayAsync">Causes the incident and waits for its alerts.</param>
+/// <param name="RunAsync">Causes the incident and waits for its alerts.</param>
 /// <param name="Alerts">The alert names, without the <c>RedisLocking</c> prefix.</param>
-internal sealed record Incident(Func<WatchedInstallation, Task> PlayAsync, params string[] Alerts)
+internal sealed record Incident(Func<WatchedInstallation, Task> RunAsync, params string[] Alerts)
 {
     /// <summary>Gets additional values for <c>metrics.alerts</c>.</summary>
     public string Values { get; init; } = "";
@@ -32,14 +32,14 @@ internal static class Incidents
     {
         await locks.StartServerAsync();
         await locks.UntilScrapedAsync();
-        var forced = await TakeAsync(locks, "forced", "10m");
-        var deleted = await TakeAsync(locks, "deleted", "10m");
+        var forced = await AcquireAsync(locks, "forced", "10m");
+        var deleted = await AcquireAsync(locks, "deleted", "10m");
         for (var number = 0; number < 20; number++)
-            await TakeAsync(locks, $"held-{number}", "10m");
+            await AcquireAsync(locks, $"held-{number}", "10m");
 
         // Wait until the instances are old enough that the rule must detect an increase instead of using the counter's total.
         await locks.Prometheus.UntilAsync($"min(redislocking_service_uptime_seconds{{job='{locks.Job}'}}) > 10 * {Prometheus.SecondsPerMinute}");
-        await TakeAsync(locks, "abandoned", "100ms");
+        await AcquireAsync(locks, "abandoned", "100ms");
         await locks.SendAsync(HttpMethod.Delete, "/v1/locks/forced");
         await locks.Redis.CliAsync("DEL", "locks:{deleted}");
         foreach (var (lease, server) in new[] { (forced, 0), (forced, 1), (deleted, 0), (deleted, 1) })
@@ -54,7 +54,7 @@ internal static class Incidents
 
     private static async Task LoseBeforeTheFirstScrapeAsync(WatchedInstallation locks)
     {
-        await TakeAsync(locks, "a", "10m");
+        await AcquireAsync(locks, "a", "10m");
         await locks.SendAsync(HttpMethod.Delete, "/v1/locks/a");
         await locks.UntilLoggedAsync("was lost without being released");
 
@@ -98,13 +98,13 @@ internal static class Incidents
 
     private static async Task QueueUpAsync(WatchedInstallation locks)
     {
-        await TakeAsync(locks, "a", "10m");
-        using var leaving = new CancellationTokenSource();
+        await AcquireAsync(locks, "a", "10m");
+        using var cancellation = new CancellationTokenSource();
         var waiters = Task.WhenAll(Enumerable.Range(0, 20).Select(WaitAsync));
 
         await locks.UntilFiringAsync("LongQueues");
 
-        await leaving.CancelAsync();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithPatience());
         await locks.UntilResolvedAsync("LongQueues");
 
@@ -112,7 +112,7 @@ internal static class Incidents
         async Task WaitAsync(int number)
         {
             while (true)
-                (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: leaving.Token)).Status
+                (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: cancellation.Token)).Status
                     .ShouldBe(HttpStatusCode.Conflict);
         }
     }
@@ -128,7 +128,7 @@ internal static class Incidents
         await locks.UntilFiringAsync("NotScraped");
     }
 
-    private static async Task<string> TakeAsync(WatchedInstallation locks, string name, string ttl)
+    private static async Task<string> AcquireAsync(WatchedInstallation locks, string name, string ttl)
     {
         var (status, lease) = await locks.SendAsync(HttpMethod.Post, $"/v1/locks/{name}", new { ttl });
         status.ShouldBe(HttpStatusCode.Created);

@@ -45,8 +45,8 @@ internal sealed partial class Prometheus : IAsyncDisposable
         try
         {
             await File.WriteAllTextAsync(Path.Combine(_folder, $"{name}.rules"), faster);
-            using var answer = await _http.PostAsync("-/reload", content: null);
-            answer.IsSuccessStatusCode.ShouldBeTrue(_process!.Log);
+            using var response = await _http.PostAsync("-/reload", content: null);
+            response.IsSuccessStatusCode.ShouldBeTrue(_process!.Log);
         }
         finally
         {
@@ -69,19 +69,19 @@ internal sealed partial class Prometheus : IAsyncDisposable
 
     public async Task UntilAsync(string expression)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         while ((await QueryAsync(expression)).Count == 0)
         {
-            patience.IsCancellationRequested.ShouldBeFalse($"No series appeared for {expression}");
+            timeout.IsCancellationRequested.ShouldBeFalse($"No series appeared for {expression}");
             await Task.Delay(TimeSpan.FromMilliseconds(500));
         }
     }
 
     public async Task<JsonNode> GetAsync(string path)
     {
-        using var answer = await _http.GetAsync($"api/v1/{path}");
-        var text = await answer.Content.ReadAsStringAsync();
-        answer.IsSuccessStatusCode.ShouldBeTrue($"{path}: {text}");
+        using var response = await _http.GetAsync($"api/v1/{path}");
+        var text = await response.Content.ReadAsStringAsync();
+        response.IsSuccessStatusCode.ShouldBeTrue($"{path}: {text}");
         return JsonNode.Parse(text)!["data"]!;
     }
 

@@ -12,7 +12,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
     internal Prometheus Prometheus { get; } = new();
 
     /// <summary>Gets a task for each incident that completes when its alerts have fired.</summary>
-    internal Dictionary<string, Task<WatchedInstallation>> Played { get; } = [];
+    internal Dictionary<string, Task<WatchedInstallation>> IncidentRuns { get; } = [];
 
     /// <summary>Gets a task that completes after the idle installation's startup and rolling restart, and after all incidents.</summary>
     internal Task<WatchedInstallation> Idle { get; private set; } = null!;
@@ -25,7 +25,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
             // Start the installations sequentially, because seven concurrent starts would overload a small machine.
             var installation = await CreateAsync(name, incident.Values);
             await installation.StartServerAsync(incident.IsScraped);
-            Played[name] = PlayAsync(installation, incident);
+            IncidentRuns[name] = RunIncidentAsync(installation, incident);
         }
 
         Idle = StayIdleAsync();
@@ -33,18 +33,18 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Played.Values.Append<Task>(Idle ?? Task.CompletedTask)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(IncidentRuns.Values.Append<Task>(Idle ?? Task.CompletedTask)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var installation in _installations)
             await installation.DisposeAsync();
         await Prometheus.DisposeAsync();
     }
 
-    private static async Task<WatchedInstallation> PlayAsync(WatchedInstallation installation, Incident incident)
+    private static async Task<WatchedInstallation> RunIncidentAsync(WatchedInstallation installation, Incident incident)
     {
         if (incident.IsScraped)
             await installation.UntilScrapedAsync();
         await installation.LoadRulesAsync();
-        await incident.PlayAsync(installation);
+        await incident.RunAsync(installation);
         return installation;
     }
 
@@ -62,7 +62,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
         }
 
         // Simulate the kubelet's probes for as long as the slowest rule needs to fire.
-        var watched = Task.WhenAll([.. Played.Values, Task.Delay(TimeSpan.FromSeconds(11 * Prometheus.SecondsPerMinute))]);
+        var watched = Task.WhenAll([.. IncidentRuns.Values, Task.Delay(TimeSpan.FromSeconds(11 * Prometheus.SecondsPerMinute))]);
         while (await Task.WhenAny(watched, Task.Delay(TimeSpan.FromSeconds(1))) != watched)
         {
             await idle.SendAsync(HttpMethod.Get, "/readyz");

@@ -22,11 +22,11 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public string KeysFile => Path.Combine(_folder, "api-keys", "keys.json");
 
     /// <summary>Gets the name of the metrics Service, which is the value of the <c>job</c> label.</summary>
-    public string Job => chart.Of("Service").Single(service => service.Name.EndsWith("-metrics", StringComparison.Ordinal)).Name;
+    public string Job => chart.OfKind("Service").Single(service => service.Name.EndsWith("-metrics", StringComparison.Ordinal)).Name;
 
     private string Alerts => $"alertstate='firing', installation='{release}-redis-locking'";
 
-    private IReadOnlyDictionary<string, string> Keys => chart.Of("Secret").Single(secret => secret.Data.ContainsKey("keys.json")).Data;
+    private IReadOnlyDictionary<string, string> Keys => chart.OfKind("Secret").Single(secret => secret.Data.ContainsKey("keys.json")).Data;
 
     public static async Task<WatchedInstallation> CreateAsync(ChartTools tools, Prometheus prometheus, string release, string alerts)
     {
@@ -38,7 +38,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         return installation;
     }
 
-    public Task LoadRulesAsync() => prometheus.AddRulesAsync(release, AlertRules.FileOf(chart));
+    public Task LoadRulesAsync() => prometheus.AddRulesAsync(release, AlertRules.GetRuleFile(chart));
 
     public void Scrape() => prometheus.SetTargets(Job, _pods.Select(pod => pod.MetricsPort));
 
@@ -48,7 +48,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         var port = LoopbackPort.Pick();
         var metricsPort = LoopbackPort.Pick();
         var environment = ContainerEnvironment.Read(
-            chart, PodTemplate.Of(chart.Of("Deployment").Single())!.Containers.Single(), new Dictionary<string, string>());
+            chart, PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single(), new Dictionary<string, string>());
         environment["ASPNETCORE_HTTP_PORTS"] = $"{port}";
         environment["Metrics__Port"] = $"{metricsPort}";
         var process = ServerProcess.Start(
@@ -85,8 +85,8 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
             Content = body is null ? null : JsonContent.Create(body),
         };
         request.Headers.Authorization = new("Bearer", Keys["admin-key"]);
-        using var answer = await _http.SendAsync(request, cancellationToken);
-        return (answer.StatusCode, answer.Headers.Location?.OriginalString);
+        using var response = await _http.SendAsync(request, cancellationToken);
+        return (response.StatusCode, response.Headers.Location?.OriginalString);
     }
 
     public Task UntilLoggedAsync(string text) =>
@@ -100,9 +100,9 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public async Task<string> UntilFiringAsync(string alert, string reason = "")
     {
         await prometheus.UntilAsync($"ALERTS{{{Alerts}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
-        return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsIt)["annotations"].Text("summary")!;
+        return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsMatch)["annotations"].Text("summary")!;
 
-        bool IsIt(JsonNode one) => one["labels"] is var labels
+        bool IsMatch(JsonNode candidate) => candidate["labels"] is var labels
             && labels.Text("installation") == $"{release}-redis-locking"
             && labels.Text("alertname") == $"RedisLocking{alert}"
             && (labels.Text("redislocking_reason") ?? "") == reason;

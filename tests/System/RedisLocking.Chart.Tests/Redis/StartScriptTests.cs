@@ -18,20 +18,20 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
     [Theory]
     [InlineData("plain")]
     [InlineData("with \"quotes\", a \\ and a $dollar # and ' too")]
-    public async Task It_takes_the_password_from_the_environment_and_shows_it_to_nobody(string password)
+    public async Task Redis_reads_its_password_from_the_environment_without_exposing_it(string password)
     {
         var chart = await tools.RenderAsync();
-        var container = chart.PodOf("StatefulSet", "locks-redis-locking-redis").Containers.Single();
+        var container = chart.GetPod("StatefulSet", "locks-redis-locking-redis").Containers.Single();
         using var redis = await StartAsync(chart, container, password);
         try
         {
-            await Eventually.BecomesTrueAsync(() => AnswersAsync(container, password), "the readiness probe succeeds");
+            await Eventually.BecomesTrueAsync(() => IsReadyAsync(container, password), "the readiness probe succeeds");
 
-            (await AnswersAsync(container, "another")).ShouldBeFalse();
-            (await AskAsync(password, "CONFIG", "GET", "appendonly")).ShouldBe("appendonly\nyes\n");
-            (await AskAsync(password, "CONFIG", "GET", "appendfsync")).ShouldBe("appendfsync\neverysec\n");
-            (await AskAsync(password, "CONFIG", "GET", "maxmemory")).ShouldBe("maxmemory\n201326592\n");
-            (await AskAsync(password, "CONFIG", "GET", "maxmemory-policy")).ShouldBe("maxmemory-policy\nnoeviction\n");
+            (await IsReadyAsync(container, "another")).ShouldBeFalse();
+            (await RunCliAsync(password, "CONFIG", "GET", "appendonly")).ShouldBe("appendonly\nyes\n");
+            (await RunCliAsync(password, "CONFIG", "GET", "appendfsync")).ShouldBe("appendfsync\neverysec\n");
+            (await RunCliAsync(password, "CONFIG", "GET", "maxmemory")).ShouldBe("maxmemory\n201326592\n");
+            (await RunCliAsync(password, "CONFIG", "GET", "maxmemory-policy")).ShouldBe("maxmemory-policy\nnoeviction\n");
             var process = $"/proc/{redis.Id.ToString(CultureInfo.InvariantCulture)}";
             (await File.ReadAllTextAsync($"{process}/cmdline")).ShouldStartWith("redis-server");
             (await File.ReadAllTextAsync($"{process}/cmdline")).ShouldNotContain(password);
@@ -47,7 +47,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
     /// <summary>Starts the rendered command, with a temporary directory in place of the container's paths and a Unix socket in place of its port.</summary>
     private async Task<Process> StartAsync(RenderedChart chart, Container container, string password)
     {
-        foreach (var (name, text) in chart.The("ConfigMap", "locks-redis-locking-redis").Data)
+        foreach (var (name, text) in chart.Get("ConfigMap", "locks-redis-locking-redis").Data)
         {
             await File.WriteAllTextAsync(Path.Combine(_folder, name), text
                 .Replace("/etc/redis/", $"{_folder}/").Replace("/run/redis/redis.conf", $"{_folder}/run.conf")
@@ -60,7 +60,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         return Process.Start(start)!;
     }
 
-    private async Task<bool> AnswersAsync(Container container, string password)
+    private async Task<bool> IsReadyAsync(Container container, string password)
     {
         var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
             .Select(part => part.ToString().Replace("redis-cli", $"redis-cli -s {Socket}"))
@@ -68,7 +68,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         return (await tools.Image.RunAsync(probe, new Dictionary<string, string> { [Variable(container)] = password })).ExitCode == 0;
     }
 
-    private async Task<string> AskAsync(string password, params string[] command) =>
+    private async Task<string> RunCliAsync(string password, params string[] command) =>
         (await Command.RunAsync("redis-cli", ["-s", Socket, .. command], new Dictionary<string, string> { ["REDISCLI_AUTH"] = password })).Output;
 
     private static string Variable(Container container) => container.Environment.Single().Text("name")!;

@@ -19,12 +19,12 @@ internal sealed class ChartCopy : IDisposable
     }
 
     /// <summary>Replaces text that must occur exactly once in a file.</summary>
-    public void Replace(string file, string text, string other)
+    public void Replace(string file, string text, string replacement)
     {
         var path = Path.Combine(Folder, file);
         var before = File.ReadAllText(path);
         (before.Split(text).Length - 1).ShouldBe(1, $"{file} must contain this text exactly once: {text}");
-        File.WriteAllText(path, before.Replace(text, other, StringComparison.Ordinal));
+        File.WriteAllText(path, before.Replace(text, replacement, StringComparison.Ordinal));
     }
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);

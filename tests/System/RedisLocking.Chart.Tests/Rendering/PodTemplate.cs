@@ -20,7 +20,7 @@ internal sealed record PodTemplate(KubeObject Owner, IReadOnlyDictionary<string,
         : Enumerable.Range(0, Owner.Spec!["replicas"]!.GetValue<int>())
             .Select(index => new Dictionary<string, string>(Labels) { ["statefulset.kubernetes.io/pod-name"] = $"{Owner.Name}-{index}" });
 
-    public static PodTemplate? Of(KubeObject owner)
+    public static PodTemplate? From(KubeObject owner)
     {
         var pod = owner.Kind switch
         {

@@ -10,13 +10,13 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
     private const string HairpinWarning = "does not reach its own Service";
 
     [Fact]
-    public async Task A_replica_that_waits_for_its_primary_leaves_no_zombies_and_no_false_warning()
+    public async Task Replica_that_waits_for_its_primary_leaves_no_zombies_or_false_warning()
     {
         Pods[1].HasNamespaces = true;
-        await Pods[1].StartAsync(Replicated, text => Patient(Eager(text)));
-        await Pods[2].StartAsync(Replicated, Patient);
+        await Pods[1].StartAsync(Replicated, text => DisableFailover(ShortenHairpinInterval(text)));
+        await Pods[2].StartAsync(Replicated, DisableFailover);
         await UntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
-        await Pods[0].StartAsync(Replicated, Patient);
+        await Pods[0].StartAsync(Replicated, DisableFailover);
         await UntilReadyAsync(Pods);
 
         // The only child is the script's background process. Redis briefly forks another child when it rewrites its append-only file.
@@ -27,25 +27,25 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
     }
 
     [Fact]
-    public async Task A_pod_that_does_not_reach_its_own_Service_starts_with_one_other_pod_and_warns()
+    public async Task Pod_without_hairpin_traffic_starts_with_one_other_pod_and_warns()
     {
         // Without hairpin traffic, a pod gets no response from its own Service.
         const string OwnService = "127.0.0.20";
         using var silent = new TcpListener(IPAddress.Parse(OwnService), Network.RedisPort);
         silent.Start();
 
-        await Pods[2].StartAsync(Replicated, Patient);
-        await Pods[1].StartAsync(Replicated, text => Patient(Eager(text)).Replace(Pods[1].Address, OwnService));
+        await Pods[2].StartAsync(Replicated, DisableFailover);
+        await Pods[1].StartAsync(Replicated, text => DisableFailover(ShortenHairpinInterval(text)).Replace(Pods[1].Address, OwnService));
 
         await UntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
-        await Pods[0].StartAsync(Replicated, Patient);
+        await Pods[0].StartAsync(Replicated, DisableFailover);
         await UntilLoggedAsync(Pods[1].Redis, $"{HairpinWarning} at {OwnService}");
     }
 
-    private static string Eager(string text) => text.Replace("hairpin_interval=30", "hairpin_interval=0.2");
+    private static string ShortenHairpinInterval(string text) => text.Replace("hairpin_interval=30", "hairpin_interval=0.2");
 
     // The Sentinels must not fail over while pod 0 hasn't started.
-    private static string Patient(string text) => text.Replace("down-after-milliseconds locks 5000", "down-after-milliseconds locks 600000");
+    private static string DisableFailover(string text) => text.Replace("down-after-milliseconds locks 5000", "down-after-milliseconds locks 600000");
 
     private static async Task<string[]> ChildrenAsync(string parent, string field) =>
         (await Command.RunAsync("ps", ["--ppid", parent, "-o", $"{field}="])).Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);

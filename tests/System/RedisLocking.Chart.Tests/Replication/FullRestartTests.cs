@@ -6,11 +6,11 @@ namespace RedisLocking.Chart.Tests.Replication;
 public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]
-    public async Task The_last_primary_goes_on_although_an_outdated_pod_starts_first_and_the_addresses_have_changed()
+    public async Task Last_primary_resumes_even_if_a_stale_pod_starts_first_and_addresses_change()
     {
         await InstallAsync();
         await Pods[0].KillAsync();
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
         var primary = await Pods[1].ReportsAsync("role:master") ? Pods[1] : Pods[2];
         foreach (var pod in Pods.Skip(1))
             await UntilLoggedAsync(pod.Sentinel, "+switch-master");
@@ -27,11 +27,11 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
     }
 
     [Fact]
-    public async Task A_primary_without_its_volume_waits_until_a_person_chooses_a_replica()
+    public async Task Primary_without_its_volume_waits_until_an_operator_chooses_a_replica()
     {
         await InstallAsync();
-        (await Pods[0].AskAsync("set", "last", "1")).ShouldBe("OK\n");
-        await UntilAsync(async () => await Pods[2].AskAsync("get", "last") == "1\n", "pod 2 has everything");
+        (await Pods[0].RunCliAsync("set", "last", "1")).ShouldBe("OK\n");
+        await UntilAsync(async () => await Pods[2].RunCliAsync("get", "last") == "1\n", "pod 2 has everything");
         await KillPodsAsync();
         Directory.Delete(Pods[0].Volume, recursive: true);
 
@@ -42,7 +42,7 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
             () => Task.FromResult(Pods.Any(pod => pod.Sentinel.Log.Contains("-failover-abort-no-good-slave", StringComparison.Ordinal))),
             "no replica is promoted");
         (await Pods[0].IsReadyAsync()).ShouldBeFalse();
-        await Pods[2].AskAsync("config", "set", "replica-priority", "100");
+        await Pods[2].RunCliAsync("config", "set", "replica-priority", "100");
         await ShouldStartAsReplicaAsync(Pods[0]);
         await Client.ShouldHaveLostNothingAsync();
     }

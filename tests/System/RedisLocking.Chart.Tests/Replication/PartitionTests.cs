@@ -7,14 +7,14 @@ namespace RedisLocking.Chart.Tests.Replication;
 public sealed class PartitionTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]
-    public async Task A_primary_that_only_the_service_reaches_grants_nothing_and_then_renews_nothing()
+    public async Task Isolated_primary_rejects_acquisitions_and_then_renewals()
     {
         await InstallAsync();
 
         Pods[1].Pause();
         Pods[2].Pause();
 
-        (await Client.TryTakeAsync()).ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await Client.TryAcquireAsync()).ShouldBe(HttpStatusCode.ServiceUnavailable);
         await UntilAsync(async () => await Client.TryRenewAsync() == HttpStatusCode.ServiceUnavailable, "renewals are rejected");
         Pods[1].Resume();
         Pods[2].Resume();
@@ -22,15 +22,15 @@ public sealed class PartitionTests(ChartTools tools) : RunningChart(tools)
     }
 
     [Fact]
-    public async Task A_primary_that_was_replaced_while_it_was_cut_off_becomes_a_replica()
+    public async Task Primary_that_was_replaced_during_a_partition_becomes_a_replica()
     {
         await InstallAsync();
 
         Pods[0].Pause();
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
         Pods[0].Resume();
 
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
         await UntilReplicaAsync(Pods[0]);
         await Client.ShouldHaveLostNothingAsync();
     }

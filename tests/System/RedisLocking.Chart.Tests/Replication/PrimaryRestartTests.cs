@@ -6,12 +6,12 @@ namespace RedisLocking.Chart.Tests.Replication;
 public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]
-    public async Task With_data_that_lacks_the_last_second_it_becomes_a_replica()
+    public async Task Restarted_primary_with_stale_data_becomes_a_replica()
     {
         await InstallAsync();
         var log = Directory.GetFiles(Pods[0].Volume, "*.incr.aof", SearchOption.AllDirectories).Single();
         var onDisk = await File.ReadAllBytesAsync(log);
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
 
         await Pods[0].Redis.KillAsync();
         await File.WriteAllBytesAsync(log, onDisk);
@@ -22,7 +22,7 @@ public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
     }
 
     [Fact]
-    public async Task Without_its_volume_it_becomes_a_replica()
+    public async Task Restarted_primary_without_its_volume_becomes_a_replica()
     {
         await InstallAsync();
 
@@ -35,11 +35,11 @@ public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
     }
 
     [Fact]
-    public async Task With_its_data_it_goes_on_if_the_sentinels_promote_no_replica()
+    public async Task Restarted_primary_resumes_if_the_Sentinels_promote_no_replica()
     {
         await InstallAsync();
         foreach (var pod in Pods)
-            await pod.AskSentinelAsync("set", "locks", "quorum", "4");
+            await pod.RunSentinelCliAsync("set", "locks", "quorum", "4");
 
         await Pods[0].Redis.KillAsync();
         await Pods[0].StartAsync(Replicated, text => text.Replace("failover_patience=60", "failover_patience=2"));

@@ -24,7 +24,7 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 
     public ServerProcess Sentinel => _running["sentinel"].Process;
 
-    public string Log => string.Concat(_running.Select(one => $"\n== {one.Key} of pod {ordinal}\n{one.Value.Process.Log}"));
+    public string Log => string.Concat(_running.Select(entry => $"\n== {entry.Key} of pod {ordinal}\n{entry.Value.Process.Log}"));
 
     private string Files => Path.Combine(folder, "files");
 
@@ -35,16 +35,16 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
     {
         foreach (var directory in new[] { Volume, Files, Path.Combine(folder, "memory") })
             Directory.CreateDirectory(directory);
-        foreach (var (name, text) in chart.The("ConfigMap", LoopbackNetwork.Name).Data)
+        foreach (var (name, text) in chart.Get("ConfigMap", LoopbackNetwork.Name).Data)
             await File.WriteAllTextAsync(
                 Path.Combine(Files, name),
                 Localize(edit?.Invoke(text) ?? text) + (name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : ""));
         await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.Getent) ?? network.Getent);
         (await Command.RunAsync("install", [Path.Combine(Files, "getent.sh"), Path.Combine(Files, "getent")])).ExitCode.ShouldBe(0);
 
-        foreach (var container in chart.PodOf("StatefulSet", LoopbackNetwork.Name).Containers)
+        foreach (var container in chart.GetPod("StatefulSet", LoopbackNetwork.Name).Containers)
         {
-            if (_running.TryGetValue(container.Name, out var former) && !former.Process.HasExited)
+            if (_running.TryGetValue(container.Name, out var previous) && !previous.Process.HasExited)
                 continue;
             _running[container.Name] = (container, ServerProcess.Start(
                 Directory.CreateDirectory(Path.Combine(folder, container.Name)).FullName,
@@ -57,19 +57,19 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
     }
 
     /// <summary>Kills all containers, which simulates a node failure.</summary>
-    public Task KillAsync() => Task.WhenAll(_running.Values.Where(one => !one.Process.HasExited).Select(one => one.Process.KillAsync()));
+    public Task KillAsync() => Task.WhenAll(_running.Values.Where(entry => !entry.Process.HasExited).Select(entry => entry.Process.KillAsync()));
 
     /// <summary>Stops all containers with SIGTERM, as the kubelet does.</summary>
     public async Task StopAsync()
     {
-        await Command.RunAsync("sh", ["-c", $"kill -TERM {string.Join(' ', _running.Values.Select(one => one.Process.Id))}"]);
-        await Eventually.BecomesTrueAsync(() => _running.Values.All(one => one.Process.HasExited), $"pod {ordinal} has stopped");
-        await Task.WhenAll(_running.Values.Select(one => one.Process.KillAsync()));
+        await Command.RunAsync("sh", ["-c", $"kill -TERM {string.Join(' ', _running.Values.Select(entry => entry.Process.Id))}"]);
+        await Eventually.BecomesTrueAsync(() => _running.Values.All(entry => entry.Process.HasExited), $"pod {ordinal} has stopped");
+        await Task.WhenAll(_running.Values.Select(entry => entry.Process.KillAsync()));
     }
 
-    public void Pause() => _running.Values.ToList().ForEach(one => one.Process.Pause());
+    public void Pause() => _running.Values.ToList().ForEach(entry => entry.Process.Pause());
 
-    public void Resume() => _running.Values.ToList().ForEach(one => one.Process.Resume());
+    public void Resume() => _running.Values.ToList().ForEach(entry => entry.Process.Resume());
 
     public async Task<bool> IsReadyAsync()
     {
@@ -83,12 +83,12 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         return true;
     }
 
-    public async Task<bool> ReportsAsync(string line) => (await AskAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
+    public async Task<bool> ReportsAsync(string line) => (await RunCliAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
 
-    public async Task<string> AskAsync(params string[] command) =>
+    public async Task<string> RunCliAsync(params string[] command) =>
         (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.RedisPort}", .. command])).Output;
 
-    public async Task<string> AskSentinelAsync(params string[] command) =>
+    public async Task<string> RunSentinelCliAsync(params string[] command) =>
         (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.SentinelPort}", "sentinel", .. command])).Output;
 
     public async ValueTask DisposeAsync()

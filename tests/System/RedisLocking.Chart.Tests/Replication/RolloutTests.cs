@@ -6,19 +6,19 @@ namespace RedisLocking.Chart.Tests.Replication;
 public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
 {
     [Fact]
-    public async Task A_single_redis_hands_its_locks_and_values_to_the_replicated_one_and_does_not_take_them_back()
+    public async Task Standalone_Redis_can_migrate_to_replication_and_blocks_an_accidental_rollback()
     {
         var single = await RenderAsync(isReplicated: false);
         await Pods[0].StartAsync(single);
         await StartServiceAsync(single);
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
 
         await Pods[1].StartAsync(Replicated);
         await Pods[2].StartAsync(Replicated);
         await UntilReadyAsync(Pods);
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
         await StartServiceAsync(Replicated);
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
         await Pods[0].StopAsync();
         await Pods[0].StartAsync(Replicated);
 
@@ -28,13 +28,13 @@ public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
         await Pods[0].StopAsync();
         await Pods[0].StartAsync(single);
         await UntilLoggedAsync(Pods[0].Redis, "This volume belongs to a replicated Redis");
-        (await Pods[0].AskAsync("ping")).ShouldBeEmpty();
+        (await Pods[0].RunCliAsync("ping")).ShouldBeEmpty();
         File.Delete(Path.Combine(Pods[0].Volume, "sentinel.conf"));
         await UntilAsync(() => Pods[0].ReportsAsync("role:master"), "the single Redis starts");
     }
 
     [Fact]
-    public async Task A_fourth_pod_does_not_start()
+    public async Task Fourth_Redis_pod_fails_to_start()
     {
         await using var fourth = NewPod(3);
 

@@ -10,7 +10,7 @@ namespace RedisLocking.Chart.Tests.Replication;
 public abstract class RunningChart : IAsyncLifetime
 {
     /// <summary>The timeout for conditions. It's long because a Sentinel that is starved of CPU for 2 seconds takes no action for the next 30.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    internal static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-pods-").FullName;
     private readonly ChartTools _tools;
@@ -52,7 +52,7 @@ public abstract class RunningChart : IAsyncLifetime
             return await condition();
         },
         expectation,
-        Patience);
+        WaitTimeout);
 
     private protected static Task UntilLoggedAsync(ServerProcess process, string text) =>
         UntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
@@ -85,15 +85,15 @@ public abstract class RunningChart : IAsyncLifetime
     {
         // On a busy machine, pod 0 can start so late that the Sentinels fail over. Use a long failure timeout until it's running.
         const string DownAfter = "down-after-milliseconds";
-        var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data
+        var setting = Replicated.Get("ConfigMap", LoopbackNetwork.Name).Data
             .SelectMany(file => file.Value.Split('\n'))
             .Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
         await StartPodsAsync(text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"));
         await StartServiceAsync(Replicated);
         await UntilReadyAsync(Pods);
-        await Client.StoreAndTakeAsync();
+        await Client.StoreAndAcquireAsync();
         foreach (var pod in Pods)
-            (await pod.AskSentinelAsync("set", "locks", DownAfter, setting.Split(' ')[^1])).Trim().ShouldBe("OK");
+            (await pod.RunSentinelCliAsync("set", "locks", DownAfter, setting.Split(' ')[^1])).Trim().ShouldBe("OK");
         (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
     }
 
@@ -105,7 +105,7 @@ public abstract class RunningChart : IAsyncLifetime
     private protected async Task StartServiceAsync(RenderedChart chart)
     {
         await StopServiceAsync();
-        var container = chart.PodOf("Deployment", "locks-redis-locking").Containers.Single();
+        var container = chart.GetPod("Deployment", "locks-redis-locking").Containers.Single();
         var environment = ContainerEnvironment.Read(chart, container, new Dictionary<string, string> { ["redis/redis-password"] = RedisPod.Password });
         environment["Redis__ConnectionString"] = Network.Resolve(environment["Redis__ConnectionString"]);
         environment["ASPNETCORE_URLS"] = "http://127.0.0.1:0";

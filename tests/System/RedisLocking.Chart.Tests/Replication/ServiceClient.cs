@@ -9,10 +9,10 @@ namespace RedisLocking.Chart.Tests.Replication;
 internal sealed class ServiceClient : IDisposable
 {
     // The TTL is longer than any test, so a lease is missing only if Redis lost it.
-    private static readonly object Terms = new { ttl = "10m" };
+    private static readonly object AcquireBody = new { ttl = "10m" };
 
     private readonly HttpClient _http = new();
-    private readonly List<Grant> _grants = [];
+    private readonly List<Acquisition> _acquisitions = [];
     private readonly List<string> _values = [];
     private int _names;
 
@@ -21,24 +21,24 @@ internal sealed class ServiceClient : IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <summary>Acquires another lock. Each attempt uses a new name, because a failed attempt might have left its lock held.</summary>
-    public async Task TakeAsync() => (await RepeatAsync(TryTakeAsync)).ShouldBe(HttpStatusCode.Created);
+    public async Task AcquireAsync() => (await RetryAsync(TryAcquireAsync)).ShouldBe(HttpStatusCode.Created);
 
-    public async Task<HttpStatusCode> TryTakeAsync()
+    public async Task<HttpStatusCode> TryAcquireAsync()
     {
         var name = $"lock-{++_names}";
-        using var answer = await _http.PostAsJsonAsync(new Uri(Service, $"v1/locks/{name}"), Terms);
-        if (answer.StatusCode == HttpStatusCode.Created && await answer.Content.ReadFromJsonAsync<JsonObject>() is { } body)
-            _grants.Add(new Grant(name, body["lease"]!.GetValue<string>(), body["token"]!.GetValue<long>()));
-        return answer.StatusCode;
+        using var response = await _http.PostAsJsonAsync(new Uri(Service, $"v1/locks/{name}"), AcquireBody);
+        if (response.StatusCode == HttpStatusCode.Created && await response.Content.ReadFromJsonAsync<JsonObject>() is { } body)
+            _acquisitions.Add(new Acquisition(name, body["lease"]!.GetValue<string>(), body["token"]!.GetValue<long>()));
+        return response.StatusCode;
     }
 
-    public Task<HttpStatusCode> TryRenewAsync() => SendAsync(HttpMethod.Put, $"v1/leases/{_grants[0].Lease}");
+    public Task<HttpStatusCode> TryRenewAsync() => SendAsync(HttpMethod.Put, $"v1/leases/{_acquisitions[0].Lease}");
 
     /// <summary>Stores another value and then acquires a lock. The replica acknowledgment of the lock also covers the value.</summary>
-    public async Task StoreAndTakeAsync()
+    public async Task StoreAndAcquireAsync()
     {
         var key = "";
-        (await RepeatAsync(async () =>
+        (await RetryAsync(async () =>
         {
             key = $"value-{++_names}";
             using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(Service, $"v1/kv/{key}"))
@@ -46,42 +46,42 @@ internal sealed class ServiceClient : IDisposable
                 Content = JsonContent.Create(key),
                 Headers = { { "If-None-Match", "*" } },
             };
-            using var answer = await _http.SendAsync(request);
-            return answer.StatusCode;
+            using var response = await _http.SendAsync(request);
+            return response.StatusCode;
         })).ShouldBe(HttpStatusCode.Created);
         _values.Add(key);
-        await TakeAsync();
+        await AcquireAsync();
     }
 
     /// <summary>Asserts that every lease is renewable and still exclusive, every value exists, and fencing tokens keep increasing.</summary>
     public async Task ShouldHaveLostNothingAsync()
     {
-        _grants.ShouldNotBeEmpty();
-        foreach (var grant in _grants)
+        _acquisitions.ShouldNotBeEmpty();
+        foreach (var acquisition in _acquisitions)
         {
-            (await RepeatAsync(() => SendAsync(HttpMethod.Put, $"v1/leases/{grant.Lease}"))).ShouldBe(HttpStatusCode.OK, grant.Name);
-            (await RepeatAsync(() => SendAsync(HttpMethod.Post, $"v1/locks/{grant.Name}"))).ShouldBe(HttpStatusCode.Conflict, grant.Name);
+            (await RetryAsync(() => SendAsync(HttpMethod.Put, $"v1/leases/{acquisition.Lease}"))).ShouldBe(HttpStatusCode.OK, acquisition.Name);
+            (await RetryAsync(() => SendAsync(HttpMethod.Post, $"v1/locks/{acquisition.Name}"))).ShouldBe(HttpStatusCode.Conflict, acquisition.Name);
         }
         foreach (var key in _values)
-            (await RepeatAsync(() => SendAsync(HttpMethod.Get, $"v1/kv/{key}"))).ShouldBe(HttpStatusCode.OK, key);
-        await TakeAsync();
-        _grants.Select(grant => grant.Token).ShouldBeInOrder();
+            (await RetryAsync(() => SendAsync(HttpMethod.Get, $"v1/kv/{key}"))).ShouldBe(HttpStatusCode.OK, key);
+        await AcquireAsync();
+        _acquisitions.Select(acquisition => acquisition.Token).ShouldBeInOrder();
     }
 
-    private static async Task<HttpStatusCode> RepeatAsync(Func<Task<HttpStatusCode>> request)
+    private static async Task<HttpStatusCode> RetryAsync(Func<Task<HttpStatusCode>> request)
     {
         var status = default(HttpStatusCode);
         await Eventually.BecomesTrueAsync(
-            async () => (status = await request()) != HttpStatusCode.ServiceUnavailable, "the service reaches a primary", RunningChart.Patience);
+            async () => (status = await request()) != HttpStatusCode.ServiceUnavailable, "the service reaches a primary", RunningChart.WaitTimeout);
         return status;
     }
 
     private async Task<HttpStatusCode> SendAsync(HttpMethod method, string path)
     {
         using var request = new HttpRequestMessage(method, new Uri(Service, path));
-        using var answer = await _http.SendAsync(request);
-        return answer.StatusCode;
+        using var response = await _http.SendAsync(request);
+        return response.StatusCode;
     }
 
-    private sealed record Grant(string Name, string Lease, long Token);
+    private sealed record Acquisition(string Name, string Lease, long Token);
 }

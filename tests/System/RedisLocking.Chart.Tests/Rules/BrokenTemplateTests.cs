@@ -7,7 +7,7 @@ namespace RedisLocking.Chart.Tests.Rules;
 public sealed class BrokenTemplateTests(ChartTools tools)
 {
     /// <summary>Gets the cases: the template, the original text, its faulty replacement, and the expected violation.</summary>
-    public static TheoryData<string, string, string, string> Mistakes => new()
+    public static TheoryData<string, string, string, string> Mutations => new()
     {
         // The most important errors.
         {
@@ -78,17 +78,17 @@ public sealed class BrokenTemplateTests(ChartTools tools)
     };
 
     [Theory]
-    [MemberData(nameof(Mistakes))]
-    public async Task A_mistake_in_a_template_is_caught(string template, string text, string mistake, string expected)
+    [MemberData(nameof(Mutations))]
+    public async Task Chart_rules_detect_an_error_in_a_template(string template, string text, string replacement, string expected)
     {
         using var chart = new ChartCopy();
-        chart.Replace($"templates/{template}", text, mistake);
+        chart.Replace($"templates/{template}", text, replacement);
 
         ChartRules.FindViolations(await tools.RenderAsync(chart: chart.Folder)).ShouldContain(violation => violation.Contains(expected));
     }
 
     [Fact]
-    public async Task A_password_in_a_config_map_is_caught()
+    public async Task Chart_rules_detect_a_password_in_a_ConfigMap()
     {
         using var chart = new ChartCopy();
         chart.Replace("templates/redis/secret.yaml", "$kept | default (randAlphaNum 40 | b64enc)", "\"secret-of-the-test\" | b64enc");

@@ -10,16 +10,16 @@ internal static partial class EnvironmentRules
 
     private static IEnumerable<string> Find(Container container)
     {
-        var above = new HashSet<string>();
+        var defined = new HashSet<string>();
         foreach (var variable in container.Environment)
         {
             var name = variable.Text("name")!;
             var value = variable.Text("value") ?? "";
-            foreach (var expanded in Expansion().Matches(value).Select(match => match.Groups[1].Value).Where(expanded => !above.Contains(expanded)))
+            foreach (var expanded in Expansion().Matches(value).Select(match => match.Groups[1].Value).Where(expanded => !defined.Contains(expanded)))
                 yield return $"{name} of {container} expands {expanded}, which is not set above it";
             if (PlainPassword().IsMatch(value))
                 yield return $"{name} of {container} holds a password";
-            if (!above.Add(name))
+            if (!defined.Add(name))
                 yield return $"{name} of {container} is set twice";
         }
     }

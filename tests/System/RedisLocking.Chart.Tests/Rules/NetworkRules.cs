@@ -13,7 +13,7 @@ internal static class NetworkRules
 
     public static IEnumerable<string> Find(RenderedChart chart)
     {
-        var policies = chart.Of("NetworkPolicy").ToList();
+        var policies = chart.OfKind("NetworkPolicy").ToList();
         if (policies.Count == 0)
             yield break;
 
@@ -25,9 +25,9 @@ internal static class NetworkRules
                 yield return $"no NetworkPolicy says both who may reach {pod} and whom it may reach";
         }
 
-        foreach (var redis in chart.Of("StatefulSet").Select(set => PodTemplate.Of(set)!))
+        foreach (var redis in chart.OfKind("StatefulSet").Select(set => PodTemplate.From(set)!))
         {
-            var servers = chart.Of("Deployment").Select(set => PodTemplate.Of(set)!).Where(server => server.Labels[Installation] == redis.Labels[Installation]);
+            var servers = chart.OfKind("Deployment").Select(set => PodTemplate.From(set)!).Where(server => server.Labels[Installation] == redis.Labels[Installation]);
             foreach (var server in redis.LabelsOfEachPod.Count() > 1 ? servers.Append(redis) : servers)
             {
                 if (!Allows(policies, server, "egress", "to", redis, redis))
@@ -41,12 +41,12 @@ internal static class NetworkRules
     private static bool Allows(IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string end, PodTemplate peer, PodTemplate listener) =>
         policies.Where(policy => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), subject.Labels))
             .SelectMany(policy => policy.Spec![direction].Items())
-            .Any(rule => OpensAllPorts(rule, listener) && rule[end].Items().Any(candidate => Names(candidate, peer)));
+            .Any(rule => OpensAllPorts(rule, listener) && rule[end].Items().Any(candidate => Selects(candidate, peer)));
 
     private static bool OpensAllPorts(JsonNode rule, PodTemplate listener) =>
         listener.Containers.SelectMany(container => container.Ports)
-            .All(own => rule["ports"].Items().Any(port => port.Text("port") == own.Text("name") || port.Text("port") == own.Text("containerPort")));
+            .All(containerPort => rule["ports"].Items().Any(port => port.Text("port") == containerPort.Text("name") || port.Text("port") == containerPort.Text("containerPort")));
 
-    private static bool Names(JsonNode candidate, PodTemplate peer) =>
+    private static bool Selects(JsonNode candidate, PodTemplate peer) =>
         Labels.Read(candidate["podSelector"]?["matchLabels"]) is { Count: > 0 } selector && Labels.Match(selector, peer.Labels);
 }

@@ -8,21 +8,21 @@ namespace RedisLocking.Chart.Tests.Rules;
 internal static class SecretRules
 {
     public static IEnumerable<string> Find(RenderedChart chart, IReadOnlyCollection<string> existing) =>
-        [.. Missing(chart, existing), .. Unasked(chart, existing), .. Told(chart)];
+        [.. Missing(chart, existing), .. Unused(chart, existing), .. Leaked(chart)];
 
     private static IEnumerable<string> Missing(RenderedChart chart, IReadOnlyCollection<string> existing)
     {
-        var there = chart.Of("Secret").SelectMany(secret => secret.Data.Keys.Select(key => $"{secret.Name}/{key}")).Concat(existing).ToHashSet();
-        return References(chart).Where(reference => !there.Contains(reference.Key))
+        var available = chart.OfKind("Secret").SelectMany(secret => secret.Data.Keys.Select(key => $"{secret.Name}/{key}")).Concat(existing).ToHashSet();
+        return References(chart).Where(reference => !available.Contains(reference.Key))
             .Select(reference => $"{reference.Pod} asks for the Secret and key {reference.Key}, which does not exist");
     }
 
     /// <summary>Reports Secret keys that the values specify but no pod uses.</summary>
-    private static IEnumerable<string> Unasked(RenderedChart chart, IReadOnlyCollection<string> existing) =>
+    private static IEnumerable<string> Unused(RenderedChart chart, IReadOnlyCollection<string> existing) =>
         existing.Except(References(chart).Select(reference => reference.Key)).Select(key => $"no pod uses {key}, which the values specify");
 
-    private static IEnumerable<string> Told(RenderedChart chart) =>
-        from secret in chart.Of("Secret")
+    private static IEnumerable<string> Leaked(RenderedChart chart) =>
+        from secret in chart.OfKind("Secret")
         from entry in secret.Data
         from other in chart.Objects
         where other.Kind != "Secret"

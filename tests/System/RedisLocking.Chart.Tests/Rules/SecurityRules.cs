@@ -6,7 +6,7 @@ namespace RedisLocking.Chart.Tests.Rules;
 /// <summary>Checks the Kubernetes "restricted" Pod Security Standard and some additional requirements.</summary>
 internal static class SecurityRules
 {
-    private static readonly (string What, Func<Container, bool> Holds)[] Rules =
+    private static readonly (string Description, Func<Container, bool> IsSatisfied)[] Rules =
     [
         ("runs as a non-root user", c => Is(c.Pod.Spec["securityContext"]?["runAsNonRoot"], true) && c.Pod.Spec["securityContext"].Text("runAsUser") != "0"),
         ("has a seccomp profile", c => c.Pod.Spec["securityContext"]?["seccompProfile"].Text("type") is "RuntimeDefault" or "Localhost"),
@@ -22,8 +22,8 @@ internal static class SecurityRules
     public static IEnumerable<string> Find(RenderedChart chart) =>
         from container in chart.Pods.SelectMany(pod => pod.Containers)
         from rule in Rules
-        where !rule.Holds(container)
-        select $"violated rule: {container} {rule.What}";
+        where !rule.IsSatisfied(container)
+        select $"violated rule: {container} {rule.Description}";
 
     private static bool Is(JsonNode? node, bool expected) => node?.GetValue<bool>() == expected;
 }

@@ -25,16 +25,16 @@ internal static class SelectorRules
 
     private static IEnumerable<string> Selecting(RenderedChart chart)
     {
-        var selecting = chart.Of("Service").Select(o => (Owner: o, Selector: Labels.Read(o.Spec!["selector"])))
-            .Concat(chart.Of("PodDisruptionBudget").Select(o => (Owner: o, Selector: MatchLabels(o.Spec!["selector"]))))
-            .Concat(chart.Of("NetworkPolicy").Select(o => (Owner: o, Selector: MatchLabels(o.Spec!["podSelector"]))));
+        var selecting = chart.OfKind("Service").Select(o => (Owner: o, Selector: Labels.Read(o.Spec!["selector"])))
+            .Concat(chart.OfKind("PodDisruptionBudget").Select(o => (Owner: o, Selector: MatchLabels(o.Spec!["selector"]))))
+            .Concat(chart.OfKind("NetworkPolicy").Select(o => (Owner: o, Selector: MatchLabels(o.Spec!["podSelector"]))));
         return selecting.Where(s => s.Selector.Count == 0 || chart.Selected(s.Selector).Count() != 1)
             .Select(s => $"{s.Owner} selects {chart.Selected(s.Selector).Count()} kinds of pods, and not one");
     }
 
     /// <summary>Checks that each network peer that the chart generates matches one of its pods.</summary>
     private static IEnumerable<string> Peers(RenderedChart chart) =>
-        from policy in chart.Of("NetworkPolicy")
+        from policy in chart.OfKind("NetworkPolicy")
         from rule in policy.Spec!["ingress"].Items().Concat(policy.Spec["egress"].Items())
         from peer in rule["from"].Items().Concat(rule["to"].Items())
         let selector = MatchLabels(peer["podSelector"])
@@ -42,22 +42,22 @@ internal static class SelectorRules
         select $"{policy} names a peer that does not exist: {peer.ToJsonString()}";
 
     private static IEnumerable<string> Scaled(RenderedChart chart) =>
-        from autoscaler in chart.Of("HorizontalPodAutoscaler")
+        from autoscaler in chart.OfKind("HorizontalPodAutoscaler")
         let target = autoscaler.Spec!["scaleTargetRef"]
         let workload = chart.Find(target.Text("kind")!, target.Text("name"))
         where workload is null || workload.Spec!["replicas"] is not null
         select workload is null ? $"{autoscaler} scales what does not exist" : $"{workload} says its replicas, which {autoscaler} chooses";
 
     private static IEnumerable<string> Governed(RenderedChart chart) =>
-        chart.Of("StatefulSet").Where(set => chart.Find("Service", set.Spec.Text("serviceName")) is null)
+        chart.OfKind("StatefulSet").Where(set => chart.Find("Service", set.Spec.Text("serviceName")) is null)
             .Select(set => $"{set} has no Service {set.Spec.Text("serviceName")}");
 
     private static IEnumerable<string> Monitored(RenderedChart chart) =>
-        chart.Of("ServiceMonitor").Where(monitor => Services(chart, monitor).Count() != 1)
+        chart.OfKind("ServiceMonitor").Where(monitor => Services(chart, monitor).Count() != 1)
             .Select(monitor => $"{monitor} selects {Services(chart, monitor).Count()} Services, and not one");
 
     public static IEnumerable<KubeObject> Services(RenderedChart chart, KubeObject monitor) =>
-        chart.Of("Service").Where(service => Labels.Match(MatchLabels(monitor.Spec!["selector"]), service.OwnLabels));
+        chart.OfKind("Service").Where(service => Labels.Match(MatchLabels(monitor.Spec!["selector"]), service.OwnLabels));
 
     private static IReadOnlyDictionary<string, string> MatchLabels(JsonNode? selector) => Labels.Read(selector?["matchLabels"]);
 }

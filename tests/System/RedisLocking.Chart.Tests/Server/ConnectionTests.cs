@@ -10,7 +10,7 @@ public sealed class ConnectionTests(ChartTools tools)
 {
     private const string Node = "locks-redis-locking-redis-node";
 
-    public static TheoryData<string, string?, int[]> Shapes => new()
+    public static TheoryData<string, string?, int[]> Topologies => new()
     {
         { "default", "locks-redis-locking-redis:6379,password=$(REDIS_PASSWORD)", [6379] },
         { "replicated", $"{Node}-0:26379,{Node}-1:26379,{Node}-2:26379,serviceName=locks,password=$(REDIS_PASSWORD)", [6379, 26379] },
@@ -24,13 +24,13 @@ public sealed class ConnectionTests(ChartTools tools)
     };
 
     [Theory]
-    [MemberData(nameof(Shapes))]
-    public async Task The_service_is_told_where_its_redis_is_and_may_go_there(string name, string? connectionString, int[] ports)
+    [MemberData(nameof(Topologies))]
+    public async Task Service_gets_the_Redis_connection_string_and_matching_egress_ports(string name, string? connectionString, int[] ports)
     {
         var chart = await tools.RenderAsync(Installation.All[name].Values);
 
-        chart.PodOf("Deployment", "locks-redis-locking").Containers.Single().Variable("Redis__ConnectionString").ShouldBe(connectionString);
-        chart.The("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items().SelectMany(rule => rule["ports"].Items())
+        chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().Variable("Redis__ConnectionString").ShouldBe(connectionString);
+        chart.Get("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items().SelectMany(rule => rule["ports"].Items())
             .Select(port => int.Parse(port.Text("port")!, CultureInfo.InvariantCulture)).Where(port => port is not (53 or 5353)).ShouldBe(ports);
     }
 
@@ -39,29 +39,29 @@ public sealed class ConnectionTests(ChartTools tools)
     [InlineData("replicated", "1", "75%")]
     [InlineData("external standalone", null, null)]
     [InlineData("memory", null, null)]
-    public async Task The_charts_own_redis_keeps_room_for_locks_and_acknowledges_if_it_has_replicas(string name, string? acks, string? memoryLimit)
+    public async Task Embedded_Redis_sets_a_memory_limit_and_replica_acks_when_replicated(string name, string? acks, string? memoryLimit)
     {
-        var server = (await tools.RenderAsync(Installation.All[name].Values)).PodOf("Deployment", "locks-redis-locking").Containers.Single();
+        var server = (await tools.RenderAsync(Installation.All[name].Values)).GetPod("Deployment", "locks-redis-locking").Containers.Single();
 
         (server.Variable("Redis__ReplicaAcks"), server.Variable("Store__MemoryLimit")).ShouldBe((acks, memoryLimit));
     }
 
     [Fact]
-    public async Task A_whole_connection_string_comes_out_of_its_secret() =>
-        (await tools.RenderAsync(Installation.All["a connection string"].Values)).PodOf("Deployment", "locks-redis-locking").Containers.Single().Environment
+    public async Task Connection_string_can_come_from_a_Secret() =>
+        (await tools.RenderAsync(Installation.All["a connection string"].Values)).GetPod("Deployment", "locks-redis-locking").Containers.Single().Environment
             .Single(variable => variable.Text("name") == "Redis__ConnectionString")["valueFrom"]!["secretKeyRef"]!.ToJsonString()
             .ShouldBe("""{"name":"credentials","key":"connection"}""");
 
     [Theory]
     [InlineData("hosts: ['a:1'], auth: { existingSecret: s, passwordKey: p, passwordAsFile: true }")]
     [InlineData("ports: [1], auth: { existingSecret: s, passwordKey: p, passwordAsFile: true, connectionStringKey: c }")]
-    public async Task A_password_file_is_mounted_with_its_folder_so_that_it_follows_the_secret(string externalRedis)
+    public async Task Password_file_is_mounted_without_subPath_so_that_it_updates(string externalRedis)
     {
-        var pod = (await tools.RenderAsync($$"""{ store: external, externalRedis: { {{externalRedis}} } }""")).PodOf("Deployment", "locks-redis-locking");
+        var pod = (await tools.RenderAsync($$"""{ store: external, externalRedis: { {{externalRedis}} } }""")).GetPod("Deployment", "locks-redis-locking");
         var container = pod.Containers.Single();
 
-        var mount = container.Mounts.Single(one => one.Text("name") == "redis-password");
-        var secret = pod.Volumes.Single(one => one.Text("name") == "redis-password")["secret"]!;
+        var mount = container.Mounts.Single(candidate => candidate.Text("name") == "redis-password");
+        var secret = pod.Volumes.Single(candidate => candidate.Text("name") == "redis-password")["secret"]!;
         var item = secret["items"].Items().Single();
         (secret.Text("secretName"), item.Text("key"), mount["subPath"]).ShouldBe(("s", "p", null));
         container.Variable("Redis__PasswordFile").ShouldBe($"{mount.Text("mountPath")}/{item.Text("path")}");
@@ -72,7 +72,7 @@ public sealed class ConnectionTests(ChartTools tools)
     [InlineData("http://collector:4318", 4318)]
     [InlineData("https://otlp.example/v1", 443)]
     [InlineData("http://otlp.example", 80)]
-    public async Task The_collector_is_reached_at_its_port(string endpoint, int port) =>
-        (await tools.RenderAsync($$"""{ store: memory, replicas: 1, otlp: { endpoint: "{{endpoint}}" } }""")).The("NetworkPolicy", "locks-redis-locking")
+    public async Task Network_policy_opens_the_port_of_the_OTLP_endpoint(string endpoint, int port) =>
+        (await tools.RenderAsync($$"""{ store: memory, replicas: 1, otlp: { endpoint: "{{endpoint}}" } }""")).Get("NetworkPolicy", "locks-redis-locking")
             .Spec!["egress"].Items().Last()["ports"]![0]!["port"]!.GetValue<int>().ShouldBe(port);
 }

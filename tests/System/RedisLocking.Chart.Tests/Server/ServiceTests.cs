@@ -29,7 +29,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     }
 
     [Fact]
-    public async Task A_service_whose_sentinels_are_not_there_yet_goes_on_and_says_that_it_is_not_ready()
+    public async Task Service_runs_but_is_not_ready_while_its_Sentinels_are_unavailable()
     {
         var chart = await tools.RenderAsync("""
             store: external
@@ -44,7 +44,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     }
 
     [Fact]
-    public async Task It_trusts_the_authority_of_a_secret()
+    public async Task Service_trusts_a_CA_certificate_from_a_Secret()
     {
         await using var redis = await RedisTls.StartAsync();
         var chart = await tools.RenderAsync($$"""
@@ -67,7 +67,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     }
 
     [Fact]
-    public async Task The_test_fails_where_its_key_is_wrong_and_says_so()
+    public async Task Helm_test_fails_and_reports_401_with_a_wrong_key()
     {
         var chart = await tools.RenderAsync();
         await using var service = await StartAsync(await tools.RenderAsync("{ store: memory, replicas: 1 }"), [], text => text);
@@ -79,13 +79,13 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     }
 
     [Fact]
-    public async Task The_image_checks_itself_and_finds_nobody() => (await ServiceProcess.CheckHealthAsync(LoopbackPort.Pick())).ShouldBe(1);
+    public async Task Image_health_check_fails_when_no_service_is_listening() => (await ServiceProcess.CheckHealthAsync(LoopbackPort.Pick())).ShouldBe(1);
 
-    private static Container Server(RenderedChart chart) => PodTemplate.Of(chart.Of("Deployment").Single())!.Containers.Single();
+    private static Container Server(RenderedChart chart) => PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single();
 
     private async Task<CommandResult> RunTestAsync(RenderedChart chart, Uri service)
     {
-        var container = chart.PodOf("Pod", "locks-redis-locking-test").Containers.Single();
+        var container = chart.GetPod("Pod", "locks-redis-locking-test").Containers.Single();
         var environment = ContainerEnvironment.Read(chart, container, new Dictionary<string, string>());
         environment["LOCKS"].ShouldBe("http://locks-redis-locking:80");
         environment["LOCKS"] = service.GetLeftPart(UriPartial.Authority);
@@ -93,17 +93,17 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
         return await tools.Image.RunAsync(command, ServiceProcess.WithDeadProxy(environment));
     }
 
-    /// <summary>Starts the service with a temporary directory for its mounts, and applies <paramref name="elsewhere"/> to each variable.</summary>
-    private async Task<ServiceProcess> StartAsync(RenderedChart chart, IEnumerable<string> existingSecrets, Func<string, string> elsewhere)
+    /// <summary>Starts the service with a temporary directory for its mounts, and applies <paramref name="transform"/> to each variable.</summary>
+    private async Task<ServiceProcess> StartAsync(RenderedChart chart, IEnumerable<string> existingSecrets, Func<string, string> transform)
     {
         var container = Server(chart);
-        if (chart.Of("Secret").SingleOrDefault(secret => secret.Data.ContainsKey("keys.json")) is { } keys)
+        if (chart.OfKind("Secret").SingleOrDefault(secret => secret.Data.ContainsKey("keys.json")) is { } keys)
         {
             Directory.CreateDirectory(Path.Combine(_mounts, "api-keys"));
             await File.WriteAllTextAsync(Path.Combine(_mounts, "api-keys", "keys.json"), keys.Data["keys.json"]);
         }
         var environment = ContainerEnvironment.Read(chart, container, existingSecrets.ToDictionary(key => key, _ => "a-password"))
-            .ToDictionary(variable => variable.Key, variable => elsewhere(variable.Value.Replace("/etc/redis-locking/", $"{_mounts}/")));
+            .ToDictionary(variable => variable.Key, variable => transform(variable.Value.Replace("/etc/redis-locking/", $"{_mounts}/")));
         if (environment.ContainsKey("Metrics__Port"))
             environment["Metrics__Port"] = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);
         return await ServiceProcess.StartAsync(environment);

@@ -9,7 +9,7 @@ public sealed class SettingTests(ChartTools tools)
     private static readonly Dictionary<string, Type[]> Sections = new()
     {
         ["Redis"] = [typeof(RedisLockOptions)],
-        ["Service"] = [OfTheService("Configuration.ServiceOptions"), OfTheService("ApiKeys.AccessOptions")],
+        ["Service"] = [GetServiceType("Configuration.ServiceOptions"), GetServiceType("ApiKeys.AccessOptions")],
     };
 
     public static TheoryData<string> Installations => [.. Installation.All.Keys];
@@ -20,11 +20,11 @@ public sealed class SettingTests(ChartTools tools)
     {
         var chart = await tools.RenderAsync(Installation.All[name].Values);
 
-        chart.Of("Deployment").Select(Rendering.PodTemplate.Of).SelectMany(pod => pod!.Containers).SelectMany(container => container.Environment)
+        chart.OfKind("Deployment").Select(Rendering.PodTemplate.From).SelectMany(pod => pod!.Containers).SelectMany(container => container.Environment)
             .Select(variable => variable["name"]!.ToString().Split("__"))
             .Where(setting => Sections.TryGetValue(setting[0], out var types) && !types.Any(type => type.GetProperty(setting[1]) is not null))
             .ShouldBeEmpty();
     }
 
-    private static Type OfTheService(string name) => Type.GetType($"RedisLocking.Server.{name}, RedisLocking.Server", throwOnError: true)!;
+    private static Type GetServiceType(string name) => Type.GetType($"RedisLocking.Server.{name}, RedisLocking.Server", throwOnError: true)!;
 }

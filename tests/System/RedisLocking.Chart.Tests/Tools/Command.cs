@@ -6,7 +6,7 @@ namespace RedisLocking.Chart.Tests.Tools;
 internal static class Command
 {
     // Most commands take less than a second, but the first tool installation downloads files.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(5);
 
     public static async Task<CommandResult> RunAsync(string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment = null)
     {
@@ -19,7 +19,7 @@ internal static class Command
         var errors = process.StandardError.ReadToEndAsync();
         try
         {
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(RunTimeout);
         }
         catch (TimeoutException)
         {

@@ -10,7 +10,7 @@ namespace RedisLocking.Chart.Tests.Tools;
 internal sealed class SchemaValidator : IAsyncDisposable
 {
     private readonly Process _process;
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _gate = new(1);
 
     private SchemaValidator(Process process) => _process = process;
 
@@ -22,20 +22,20 @@ internal sealed class SchemaValidator : IAsyncDisposable
 
     public async Task<RenderedChart> ReadAsync(string manifest)
     {
-        await _turn.WaitAsync();
+        await _gate.WaitAsync();
         try
         {
             await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(new { manifest }));
             await _process.StandardInput.FlushAsync();
-            var answer = JsonNode.Parse(await _process.StandardOutput.ReadLineAsync().WithPatience()
+            var result = JsonNode.Parse(await _process.StandardOutput.ReadLineAsync().WithPatience()
                 ?? throw new InvalidOperationException("validate.mjs exited. See its errors above."))!;
             return new RenderedChart(
-                [.. answer["objects"]!.AsArray().Select(node => new KubeObject(node!.AsObject()))],
-                [.. answer["errors"]!.AsArray().Select(node => node!.GetValue<string>())]);
+                [.. result["objects"]!.AsArray().Select(node => new KubeObject(node!.AsObject()))],
+                [.. result["errors"]!.AsArray().Select(node => node!.GetValue<string>())]);
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 
@@ -45,6 +45,6 @@ internal sealed class SchemaValidator : IAsyncDisposable
         _process.StandardInput.Close();
         await _process.WaitForExitAsync().WithPatience();
         _process.Dispose();
-        _turn.Dispose();
+        _gate.Dispose();
     }
 }

@@ -12,7 +12,7 @@ public sealed class UpgradeTests(ChartTools tools)
     private const string Redis = "locks-redis-locking-redis", Keys = "locks-redis-locking-api-keys";
 
     [Fact]
-    public async Task An_upgrade_keeps_what_was_generated()
+    public async Task Upgrade_preserves_generated_secrets()
     {
         var installed = await tools.RenderAsync();
         var upgraded = await UpgradeAsync(installed, $$"""
@@ -20,19 +20,19 @@ public sealed class UpgradeTests(ChartTools tools)
             apiKeys: { keys: [{ name: shop, hash: "sha256:{{new string('0', 64)}}", scopes: [lock], prefixes: ["order:"] }] }
             """);
 
-        upgraded.The("Deployment", "locks-redis-locking").Spec!["replicas"]!.GetValue<int>().ShouldBe(3);
-        upgraded.The("Secret", Redis).Data["redis-password"].ShouldBe(installed.The("Secret", Redis).Data["redis-password"]);
-        upgraded.The("Secret", Keys).Data["admin-key"].ShouldBe(installed.The("Secret", Keys).Data["admin-key"]);
+        upgraded.Get("Deployment", "locks-redis-locking").Spec!["replicas"]!.GetValue<int>().ShouldBe(3);
+        upgraded.Get("Secret", Redis).Data["redis-password"].ShouldBe(installed.Get("Secret", Redis).Data["redis-password"]);
+        upgraded.Get("Secret", Keys).Data["admin-key"].ShouldBe(installed.Get("Secret", Keys).Data["admin-key"]);
     }
 
     [Fact]
-    public async Task The_file_of_the_keys_has_the_hash_of_the_generated_one_and_those_of_the_values()
+    public async Task Keys_file_contains_the_generated_and_configured_key_hashes()
     {
         var upgraded = await UpgradeAsync(await tools.RenderAsync(), $$"""
             apiKeys: { keys: [{ name: shop, hash: "sha256:{{new string('0', 64)}}", scopes: [lock], prefixes: ["order:"] }] }
             """);
 
-        var data = upgraded.The("Secret", Keys).Data;
+        var data = upgraded.Get("Secret", Keys).Data;
         JsonNode.DeepEquals(JsonNode.Parse(data["keys.json"]), JsonNode.Parse($$"""
             {
               "ApiKeys": [
@@ -48,17 +48,17 @@ public sealed class UpgradeTests(ChartTools tools)
     {
         var installations = new[] { await tools.RenderAsync(), await tools.RenderAsync() };
 
-        var passwords = installations.Select(chart => chart.The("Secret", Redis).Data["redis-password"]).ToList();
+        var passwords = installations.Select(chart => chart.Get("Secret", Redis).Data["redis-password"]).ToList();
         passwords.ShouldBeUnique();
         passwords.ShouldAllBe(password => password.Length == 40 && password.All(char.IsAsciiLetterOrDigit));
-        installations.Select(chart => chart.The("Secret", Keys).Data["admin-key"]).ShouldBeUnique();
+        installations.Select(chart => chart.Get("Secret", Keys).Data["admin-key"]).ShouldBeUnique();
     }
 
     [Theory]
     [InlineData("{ replicas: 3, locks: { ttl: '00:01:00' }, commonLabels: { team: shop } }", false)]
     [InlineData("commonAnnotations: { example.com/owner: shop }", false)]
     [InlineData("redis: { appendFsync: always }", true)]
-    public async Task Redis_restarts_for_a_change_of_its_own_configuration_alone(string values, bool restarts)
+    public async Task Upgrade_restarts_Redis_only_when_its_configuration_changes(string values, bool restarts)
     {
         var installed = await tools.RenderAsync();
         var upgraded = await UpgradeAsync(installed, values);
@@ -67,21 +67,21 @@ public sealed class UpgradeTests(ChartTools tools)
     }
 
     [Fact]
-    public async Task An_installation_whose_long_name_was_cut_keeps_it()
+    public async Task Upgrade_preserves_a_previously_truncated_name()
     {
         const string release = "payments-service-production-eu-west-1-cluster-blue", name = "payments-service-production-eu-west-1-cluster";
         var installed = await tools.RenderAsync($"fullnameOverride: {name}", release: release);
-        await using var cluster = await ClusterStandIn.StartAsync(installed);
+        await using var cluster = await FakeCluster.StartAsync(installed);
 
-        (await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release)).Of("StatefulSet").Single().Name.ShouldBe($"{name}-redis");
-        (await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release.Replace("blue", "green"))).Of("StatefulSet").Single().Name.ShouldNotBe($"{name}-redis");
+        (await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release)).OfKind("StatefulSet").Single().Name.ShouldBe($"{name}-redis");
+        (await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release.Replace("blue", "green"))).OfKind("StatefulSet").Single().Name.ShouldNotBe($"{name}-redis");
     }
 
-    private static JsonNode RedisPod(RenderedChart chart) => chart.The("StatefulSet", Redis).Spec!["template"]!;
+    private static JsonNode RedisPod(RenderedChart chart) => chart.Get("StatefulSet", Redis).Spec!["template"]!;
 
     private async Task<RenderedChart> UpgradeAsync(RenderedChart installed, string values)
     {
-        await using var cluster = await ClusterStandIn.StartAsync(installed);
+        await using var cluster = await FakeCluster.StartAsync(installed);
         return await tools.RenderUpgradeAsync(values, cluster.Kubeconfig);
     }
 }

@@ -10,32 +10,32 @@ namespace RedisLocking.Chart.Tests.Values;
 public sealed partial class ValueUseTests(ChartTools tools)
 {
     private static readonly Dictionary<string, JsonObject> Installations =
-        Installation.All.ToDictionary(one => one.Key, one => ValuesFile.Read(one.Value.Values));
+        Installation.All.ToDictionary(installation => installation.Key, installation => ValuesFile.Read(installation.Value.Values));
 
     /// <summary>The value paths to check. confirmUpgrade has an effect only in a cluster, so <c>tests/run.sh kubernetes</c> tests it.</summary>
     private static readonly string[] Paths = [.. ValuesFile.Defaults.Keys.Except(["confirmUpgrade"])];
 
     [Fact]
-    public void Every_value_is_another_one_in_some_installation() =>
-        Paths.Where(path => !Installations.Values.Any(values => ValuesFile.Says(values, path))).ShouldBeEmpty();
+    public void Every_value_is_overridden_in_some_installation() =>
+        Paths.Where(path => !Installations.Values.Any(values => ValuesFile.Contains(values, path))).ShouldBeEmpty();
 
     [Fact]
-    public async Task Every_value_changes_what_is_rendered()
+    public async Task Every_value_affects_the_rendered_output()
     {
-        var idle = new ConcurrentBag<string>();
+        var ineffective = new ConcurrentBag<string>();
         var rendered = new ConcurrentDictionary<string, Task<string>>();
         await Parallel.ForEachAsync(Paths, async (path, _) =>
         {
-            foreach (var (name, values) in Installations.Where(one => ValuesFile.Says(one.Value, path)))
+            foreach (var (name, values) in Installations.Where(installation => ValuesFile.Contains(installation.Value, path)))
             {
                 var with = await rendered.GetOrAdd(name, _ => RenderAsync(values));
                 if (with != await RenderAsync(ValuesFile.Without(values, path)))
                     return;
             }
-            idle.Add(path);
+            ineffective.Add(path);
         });
 
-        idle.ShouldBeEmpty();
+        ineffective.ShouldBeEmpty();
     }
 
     /// <summary>Returns the rendered output without its randomly generated parts, followed by any errors.</summary>

@@ -20,7 +20,7 @@ internal static class ValuesFile
         Yaml.Deserialize<object?>(yaml) is { } values ? JsonNode.Parse(Json.Serialize(values))!.AsObject() : [];
 
     /// <summary>Returns whether the values contain a path.</summary>
-    public static bool Says(JsonObject values, string path) => Parent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
+    public static bool Contains(JsonObject values, string path) => Parent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
 
     /// <summary>Returns a copy of the values without the specified path.</summary>
     public static JsonObject Without(JsonObject values, string path)

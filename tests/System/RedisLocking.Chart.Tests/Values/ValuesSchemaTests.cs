@@ -6,7 +6,7 @@ namespace RedisLocking.Chart.Tests.Values;
 public sealed class ValuesSchemaTests
 {
     /// <summary>The objects that allow any property, because Kubernetes validates them or a parent chart passes them to all subcharts.</summary>
-    private static readonly string[] Open =
+    private static readonly string[] UnrestrictedPaths =
     [
         "$.properties.global",
         "$.$defs.volume",
@@ -18,12 +18,12 @@ public sealed class ValuesSchemaTests
     private static readonly JsonObject Schema = JsonNode.Parse(File.ReadAllText(RepositoryFolder.InChart("values.schema.json")))!.AsObject();
 
     [Fact]
-    public void A_map_takes_only_what_the_schema_names_or_texts() =>
+    public void Schema_objects_restrict_additional_properties() =>
         Maps(Schema, "$").Where(map => map.Schema["additionalProperties"] is null || map.Schema["additionalProperties"]!.ToString() == "true")
-            .Select(map => map.Path).ShouldBe(Open, ignoreOrder: true);
+            .Select(map => map.Path).ShouldBe(UnrestrictedPaths, ignoreOrder: true);
 
     [Fact]
-    public void Every_definition_is_used()
+    public void Every_schema_definition_is_used()
     {
         var text = Schema.ToJsonString();
         Schema["$defs"]!.AsObject().Select(definition => definition.Key).Where(name => !text.Contains($"\"#/$defs/{name}\"", StringComparison.Ordinal))

@@ -59,28 +59,28 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "There is no option '--wiat'", "run", "--key", "k", "--wiat", "1m", "--", "true")]
     [InlineData(64, "'ls' is not an option. Write the command after --", "run", "--key", "k", "ls", "-l")]
     [InlineData(64, "See 'redislock --help'")]
-    public async Task It_is_refused_in_one_line(int exitCode, string why, params string[] arguments)
+    public async Task Invalid_command_line_is_rejected_with_a_one_line_error(int exitCode, string expectedError, params string[] arguments)
     {
-        var ended = await Redislock.RunAsync(redis.Server, arguments);
+        var result = await Redislock.RunAsync(redis.Server, arguments);
 
-        ended.ExitCode.ShouldBe(exitCode, ended.Error);
-        ended.Output.ShouldBeEmpty();
-        ended.Error.ShouldStartWith("redislock: ");
-        ended.Error.ShouldContain(why, Case.Insensitive);
-        ended.Error.TrimEnd().ShouldNotContain("\n");
+        result.ExitCode.ShouldBe(exitCode, result.Error);
+        result.Output.ShouldBeEmpty();
+        result.Error.ShouldStartWith("redislock: ");
+        result.Error.ShouldContain(expectedError, Case.Insensitive);
+        result.Error.TrimEnd().ShouldNotContain("\n");
     }
 
     [Fact]
-    public async Task A_leaders_value_has_64_KB_at_most()
+    public async Task Leader_value_is_limited_to_64_KB()
     {
-        var ended = await Redislock.RunAsync(redis.Server, "elect", "--name", "k", "--value", new string('x', IElection.MaxValueBytes + 1), "--", "true");
+        var result = await Redislock.RunAsync(redis.Server, "elect", "--name", "k", "--value", new string('x', IElection.MaxValueBytes + 1), "--", "true");
 
-        ended.ExitCode.ShouldBe(64);
-        ended.Error.ShouldBe("redislock: A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.\n");
+        result.ExitCode.ShouldBe(64);
+        result.Error.ShouldBe("redislock: A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.\n");
     }
 
     [Fact]
-    public async Task A_command_that_does_not_exist_takes_no_lock()
+    public async Task Missing_command_acquires_no_lock()
     {
         (await Redislock.RunAsync(redis.Server, "run", "--key", "unborn", "--", "no-such-command")).ExitCode.ShouldBe(127);
 
@@ -88,7 +88,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task An_interpreter_that_does_not_exist_is_found_out_late_and_leaves_no_lock()
+    public async Task Missing_interpreter_exits_with_127_and_releases_the_lock()
     {
         var script = Path.GetTempFileName();
         try
@@ -106,57 +106,57 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task With_json_a_refusal_is_json()
+    public async Task Error_is_written_as_JSON_with_the_json_option()
     {
-        var ended = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "k", "--", "no-such-command");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "k", "--", "no-such-command");
 
-        ended.Error.ShouldBe("""{"error":"not-found","message":"command 'no-such-command' was not found in PATH.","exitCode":127}""" + "\n");
+        result.Error.ShouldBe("""{"error":"not-found","message":"command 'no-such-command' was not found in PATH.","exitCode":127}""" + "\n");
     }
 
     [Fact]
-    public async Task A_redis_that_asks_for_a_password_says_so()
+    public async Task Missing_Redis_password_is_reported()
     {
         await using var locked = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
         // The timeout must exceed the client's connect timeout of 5 seconds, because the cause of the failure is unknown until then.
-        var ended = await Redislock.RunAsync(redis.Server, "run", "--redis", locked.Endpoint, "--timeout", "15s", "--key", "k", "--", "true");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--redis", locked.Endpoint, "--timeout", "15s", "--key", "k", "--", "true");
 
-        ended.ExitCode.ShouldBe(69);
-        ended.Error.ShouldContain("password");
+        result.ExitCode.ShouldBe(69);
+        result.Error.ShouldContain("password");
         (await Redislock.RunAsync(redis.Server, "run", "--redis", locked.ConnectionString, "--key", "k", "--", "true")).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_redis_that_is_not_there_is_unavailable_and_no_conflict()
+    public async Task Unreachable_Redis_exits_with_69()
     {
-        var ended = await Redislock.RunAsync(redis.Server, "run", "--redis", "127.0.0.1:1", "--timeout", "1s", "--key", "k", "--", "true");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--redis", "127.0.0.1:1", "--timeout", "1s", "--key", "k", "--", "true");
 
-        ended.ExitCode.ShouldBe(69);
-        ended.Error.ShouldContain("it is unknown whether it is free");
+        result.ExitCode.ShouldBe(69);
+        result.Error.ShouldContain("it is unknown whether it is free");
     }
 
     [Fact]
-    public async Task A_ttl_below_three_round_trips_is_refused_with_the_numbers()
+    public async Task TTL_below_three_round_trips_is_rejected_with_the_measured_time()
     {
-        await using var far = TcpProxy.Start(redis.Server.Port);
-        far.DelayToServer = TimeSpan.FromMilliseconds(100);
+        await using var slowProxy = TcpProxy.Start(redis.Server.Port);
+        slowProxy.DelayToServer = TimeSpan.FromMilliseconds(100);
 
-        var ended = await Redislock.RunAsync(redis.Server, "run", "--redis", far.Endpoint, "--key", "k", "--ttl", "250ms", "--", "true");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--redis", slowProxy.Endpoint, "--key", "k", "--ttl", "250ms", "--", "true");
 
-        ended.ExitCode.ShouldBe(64);
-        ended.Error.ShouldContain("--ttl 250ms is shorter than three round trips: one takes ");
-        ended.Error.ShouldContain("so the TTL must be at least");
-        (await Redislock.RunAsync(redis.Server, "acquire", "--redis", far.Endpoint, "--key", "k", "--ttl", "250ms")).ExitCode.ShouldBe(64);
+        result.ExitCode.ShouldBe(64);
+        result.Error.ShouldContain("--ttl 250ms is shorter than three round trips: one takes ");
+        result.Error.ShouldContain("so the TTL must be at least");
+        (await Redislock.RunAsync(redis.Server, "acquire", "--redis", slowProxy.Endpoint, "--key", "k", "--ttl", "250ms")).ExitCode.ShouldBe(64);
     }
 
     [Fact]
-    public async Task Two_stores_in_the_environment_are_refused_and_the_command_line_goes_over_it()
+    public async Task Conflicting_store_variables_are_rejected_unless_an_option_overrides_them()
     {
         var both = new Dictionary<string, string?> { ["REDISLOCK_REDIS"] = "127.0.0.1:1", ["REDISLOCK_SERVER"] = "http://127.0.0.1:1" };
         await using var neither = Redislock.StartWith(both, "list");
-        (await neither.EndAsync()).Error.ShouldContain("REDISLOCK_REDIS and REDISLOCK_SERVER are both set");
+        (await neither.WaitForExitAsync()).Error.ShouldContain("REDISLOCK_REDIS and REDISLOCK_SERVER are both set");
 
-        await using var one = Redislock.StartWith(both, "list", "--redis", redis.Server.ConnectionString);
-        (await one.EndAsync()).ExitCode.ShouldBe(0);
+        await using var overridden = Redislock.StartWith(both, "list", "--redis", redis.Server.ConnectionString);
+        (await overridden.WaitForExitAsync()).ExitCode.ShouldBe(0);
     }
 }

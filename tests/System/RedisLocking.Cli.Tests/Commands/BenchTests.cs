@@ -7,20 +7,20 @@ namespace RedisLocking.Cli.Tests.Commands;
 public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
-    public async Task It_measures_round_trips_and_hand_offs_and_leaves_nothing_behind()
+    public async Task Bench_measures_round_trips_and_handoffs_and_leaves_no_lock()
     {
         var measured = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "bench", "--for", "1s", "--json")).Output).RootElement;
 
-        foreach (var what in (string[])["roundTrip", "handOff"])
+        foreach (var metric in (string[])["roundTrip", "handOff"])
         {
-            measured.GetProperty(what).GetProperty("count").GetInt32().ShouldBeGreaterThan(0);
-            measured.GetProperty(what).GetProperty("p99").GetDouble().ShouldBeGreaterThanOrEqualTo(measured.GetProperty(what).GetProperty("p50").GetDouble());
+            measured.GetProperty(metric).GetProperty("count").GetInt32().ShouldBeGreaterThan(0);
+            measured.GetProperty(metric).GetProperty("p99").GetDouble().ShouldBeGreaterThanOrEqualTo(measured.GetProperty(metric).GetProperty("p50").GetDouble());
         }
         measured.GetProperty("shortestTtl").GetDouble().ShouldBeGreaterThanOrEqualTo(1);
         (await Redislock.RunAsync(redis.Server, "list", "redislock bench")).Output.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task For_a_person_it_says_which_ttl_is_sensible() =>
+    public async Task Bench_text_output_recommends_a_TTL() =>
         (await Redislock.RunAsync(redis.Server, "bench", "--for", "200ms")).Output.ShouldContain("or longer: thirty slow round trips fit into it");
 }

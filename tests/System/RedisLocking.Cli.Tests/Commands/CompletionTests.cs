@@ -17,7 +17,7 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
     [InlineData("redislock doctor --st", "--store-prefix --strict")]
     [InlineData("redislock run --password-file /etc/passw", "/etc/passwd")]
     [InlineData("redislock run --key k -- tru", "true")]
-    public async Task A_word_is_completed(string line, string completed, string? first = null)
+    public async Task Bash_completes_commands_options_and_arguments(string line, string completed, string? first = null)
     {
         var script = (await Redislock.RunAsync(redis.Server, "completions", "bash")).Output;
         var words = string.Join(' ', line.Split(' ').Select(word => $"'{word}'"));
@@ -32,7 +32,7 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
     }
 
     [Fact]
-    public async Task For_zsh_the_same_script_runs_in_its_bash_mode()
+    public async Task Zsh_completions_wrap_the_bash_script()
     {
         var bash = (await Redislock.RunAsync(redis.Server, "completions", "bash")).Output;
         var zsh = (await Redislock.RunAsync(redis.Server, "completions", "zsh")).Output;

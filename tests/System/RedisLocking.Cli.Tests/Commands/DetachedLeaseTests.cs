@@ -30,14 +30,14 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
         var handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "secret", "--ttl", "10m")).Output.Trim();
 
         await using var renew = Redislock.StartWith(new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString, ["REDISLOCK_LEASE"] = handle }, "renew");
-        (await renew.EndAsync()).ExitCode.ShouldBe(0);
+        (await renew.WaitForExitAsync()).ExitCode.ShouldBe(0);
         await using var release = Redislock.Start(redis.Server, "release", "-");
         await release.WriteAsync(handle + "\n");
-        (await release.EndAsync()).ExitCode.ShouldBe(0);
+        (await release.WaitForExitAsync()).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task With_json_a_lease_says_its_token_and_how_long_it_lasts()
+    public async Task JSON_output_includes_the_token_and_expiry_of_a_lease()
     {
         var acquired = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "acquire", "--key", "json", "--ttl", "1m", "--json")).Output).RootElement;
         acquired.GetProperty("name").GetString().ShouldBe("json");
@@ -52,7 +52,7 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
     }
 
     [Fact]
-    public async Task Who_waits_to_acquire_leaves_the_queue_when_it_is_told_to_end()
+    public async Task Waiting_acquire_leaves_the_queue_on_SIGINT()
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "acquire queue", "--ttl", "10m");
         await using var waiter = Redislock.Start(redis.Server, "acquire", "--key", "acquire queue", "--wait", "forever");
@@ -60,7 +60,7 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
 
         waiter.Signal(Redislock.Int);
 
-        (await waiter.EndAsync()).ExitCode.ShouldBe(130);
+        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(130);
         (await redis.Server.CliAsync("ZCARD", "locks:{acquire queue}:queue")).Number.ShouldBe(0);
     }
 }

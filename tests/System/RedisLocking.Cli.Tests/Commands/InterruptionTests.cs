@@ -6,7 +6,7 @@ namespace RedisLocking.Cli.Tests.Commands;
 public sealed class InterruptionTests
 {
     [Fact]
-    public async Task Interrupt_ACommandThatRuns_CancelsItWithTheSignalsNumber()
+    public async Task Interrupt_RunningCommand_CancelsItAndSetsTheExitCode()
     {
         using var interruption = new Interruption();
 
@@ -18,7 +18,7 @@ public sealed class InterruptionTests
 
     // Signals are delivered on a separate thread, so one can arrive after the command has completed.
     [Fact]
-    public void Interrupt_ACommandThatHasEnded_DoesNothing()
+    public void Interrupt_CompletedCommand_DoesNothing()
     {
         var interruption = new Interruption();
         interruption.Dispose();

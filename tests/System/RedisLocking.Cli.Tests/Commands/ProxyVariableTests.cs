@@ -9,14 +9,14 @@ namespace RedisLocking.Cli.Tests.Commands;
 public sealed class ProxyVariableTests
 {
     [Fact]
-    public async Task A_request_goes_to_the_proxy_unless_NO_PROXY_names_the_host()
+    public async Task Request_uses_the_proxy_unless_NO_PROXY_includes_the_host()
     {
         await using var service = new ScriptedService(_ => new(200, """{"locks":[],"next":null}"""));
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
 
         await using var direct = List(noProxy: "127.0.0.1");
-        (await direct.EndAsync()).ExitCode.ShouldBe(0);
+        (await direct.WaitForExitAsync()).ExitCode.ShouldBe(0);
         proxy.Pending().ShouldBeFalse();
 
         await using var proxied = List(noProxy: null);

@@ -51,7 +51,7 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
 
             spelling.Verify(actual, notes.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries), flag);
         }
-        catch (FailedException error)
+        catch (CommandException error)
         {
             error.ExitCode.ShouldBe(ExitCodes.Usage);
             spelling.Verify(actual: null, [error.Message], flag);
@@ -71,7 +71,7 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
         };
         await using var list = Redislock.StartWith(environment, "list");
 
-        var result = await list.EndAsync();
+        var result = await list.WaitForExitAsync();
 
         result.ExitCode.ShouldBe(0, result.Error);
         result.Error.Contains("RedisLocking__KeyPrefix is 'shop'", StringComparison.Ordinal).ShouldBe(isReported);

@@ -10,7 +10,7 @@ namespace RedisLocking.Cli.Tests.Commands;
 public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
-    public async Task A_list_is_a_table()
+    public async Task List_prints_a_table_on_a_terminal()
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "table:[red]a", "--ttl", "10m", "--owner", "[o]");
 
@@ -22,7 +22,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_released_lock_in_its_minimum_hold_is_marked_in_the_table_and_in_the_json_and_the_lines_stay()
+    public async Task Minimum_hold_is_marked_in_the_table_and_JSON_but_not_in_plain_lines()
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString });
         await using var working = await locks.Mutex("hold:working", new LeaseOptions { Owner = "released-by-name" }).AcquireAsync(TimeSpan.FromSeconds(30));
@@ -34,12 +34,12 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         var cells = (await Redislock.RunAsync(redis.Server, "list", "hold:d")).Output.Split('\t');
 
         shown.ShouldContain("o: released, in its minimum hold");
-        json.Select(one => (bool?)one!["holders"]![0]!["released"]).ShouldBe([true, null]);
+        json.Select(info => (bool?)info!["holders"]![0]!["released"]).ShouldBe([true, null]);
         (cells.Length, cells[2]).ShouldBe((5, "o"));
     }
 
     [Fact]
-    public async Task The_waits_are_a_table()
+    public async Task Waits_prints_a_table_on_a_terminal()
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "w:[red]a", "--ttl", "10m", "--owner", "o");
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString });
@@ -55,16 +55,16 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     [Theory]
     [InlineData("persistence", "doctor")]
     [InlineData("handoff", "bench", "--for", "200ms")]
-    public async Task A_result_follows_the_spinner(string result, params string[] arguments) => (await TypeAsync("", arguments)).ShouldContain(result);
+    public async Task Result_is_printed_after_the_spinner(string result, params string[] arguments) => (await TypeAsync("", arguments)).ShouldContain(result);
 
     [Theory]
     [InlineData("y\n", 0)]
     [InlineData("n\n", 1)]
-    public async Task A_break_asks_first(string answer, int held)
+    public async Task Break_prompts_for_confirmation_on_a_terminal(string input, int held)
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", $"ask {held}", "--ttl", "10m", "--owner", "job 7");
 
-        var shown = await TypeAsync(answer, "break", $"'ask {held}'");
+        var shown = await TypeAsync(input, "break", $"'ask {held}'");
 
         shown.ShouldContain("is held by job 7. Force-release it? [y/N]");
         (await redis.Server.CliAsync("EXISTS", $"locks:{{ask {held}}}")).Number.ShouldBe(held);

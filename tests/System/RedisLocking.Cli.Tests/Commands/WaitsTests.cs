@@ -11,11 +11,11 @@ public sealed class WaitsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_wait_is_a_line_or_json_over_redis_and_over_the_service(bool usesService)
+    public async Task Waits_prints_lines_or_JSON_with_Redis_and_with_the_service(bool usesService)
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = usesService ? await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}") : null;
-        Task<Redislock.Ended> RunAsync(params string[] arguments) => service?.RunAsync(arguments) ?? Redislock.RunAsync(redis, arguments);
+        Task<Redislock.Result> RunAsync(params string[] arguments) => service?.RunAsync(arguments) ?? Redislock.RunAsync(redis, arguments);
         await RunAsync("acquire", "--key", "a&b\n", "--ttl", "10m", "--owner", "job 7");
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
         await using var caller = new WaitingCaller(locks, "c\td", "a&b\n");
@@ -33,7 +33,7 @@ public sealed class WaitsTests
     }
 
     [Fact]
-    public async Task An_outage_is_not_an_empty_list()
+    public async Task Waits_exits_with_69_during_an_outage()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();

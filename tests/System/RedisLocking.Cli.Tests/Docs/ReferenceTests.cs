@@ -16,41 +16,41 @@ public sealed partial class ReferenceTests
     private static readonly RootCommand Root = RedislockCommand.Create(new CommandHost(TimeProvider.System));
 
     public static TheoryData<string> Headings =>
-        [.. Document.Headings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(one => one.Name == name)))];
+        [.. Document.Headings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(symbol => symbol.Name == name)))];
 
     [Fact]
-    public void Every_command_has_its_section() =>
-        Headings.SelectMany(row => row.Data.Split(", ")).Order().ShouldBe(Root.Subcommands.Select(one => one.Name).Order());
+    public void Every_command_has_a_documentation_section() =>
+        Headings.SelectMany(row => row.Data.Split(", ")).Order().ShouldBe(Root.Subcommands.Select(symbol => symbol.Name).Order());
 
     [Theory]
     [MemberData(nameof(Headings))]
-    public void A_commands_options_are_those_of_its_section(string heading) =>
+    public void Documented_options_match_the_options_of_each_command(string heading) =>
         OptionsIn(Document.Section(Page, heading))
             .Order()
             .ShouldBe(
-                Root.Subcommands.Where(one => heading.Split(", ").Contains(one.Name))
-                    .SelectMany(one => one.Options)
-                    .Where(one => one is not HelpOption)
+                Root.Subcommands.Where(symbol => heading.Split(", ").Contains(symbol.Name))
+                    .SelectMany(symbol => symbol.Options)
+                    .Where(symbol => symbol is not HelpOption)
                     .SelectMany(Names)
                     .Distinct()
                     .Order());
 
     [Fact]
-    public void The_options_that_all_commands_have_are_those_of_their_section() =>
+    public void Documented_global_options_match_the_root_command() =>
         OptionsIn(Document.Section(Page, "Where locks are")).Order()
-            .ShouldBe(Root.Options.Where(one => one is not (HelpOption or VersionOption)).SelectMany(Names).Order());
+            .ShouldBe(Root.Options.Where(symbol => symbol is not (HelpOption or VersionOption)).SelectMany(Names).Order());
 
     [Fact]
-    public void Every_variable_that_an_option_names_is_in_the_page()
+    public void Every_environment_variable_is_documented()
     {
-        var named = Variable().Matches(string.Concat(Root.Options.Select(one => one.Description))).Select(match => match.Value).Distinct().ToList();
+        var named = Variable().Matches(string.Concat(Root.Options.Select(symbol => symbol.Description))).Select(match => match.Value).Distinct().ToList();
 
         named.Count.ShouldBe(6);
         Variable().Matches(Document.Section(Page, "Where locks are")).Select(match => match.Value).Distinct().Order().ShouldBe(named.Order());
     }
 
     [Fact]
-    public void Every_exit_code_is_in_the_page()
+    public void Every_exit_code_is_documented()
     {
         var codes = typeof(ExitCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (int)field.GetValue(null)!).Order();
 
@@ -59,7 +59,7 @@ public sealed partial class ReferenceTests
     }
 
     [Fact]
-    public void Every_example_of_the_page_and_of_the_help_can_be_read()
+    public void Every_documented_example_can_be_parsed()
     {
         var lines = Document.Code(Page, "sh")
             .SelectMany(block => block.Split('\n'))
@@ -68,7 +68,7 @@ public sealed partial class ReferenceTests
 
         lines.Count.ShouldBeGreaterThan(10);
         foreach (var line in lines)
-            Example.ShouldBeReadable(Root, line);
+            Example.ShouldParse(Root, line);
     }
 
     private static IEnumerable<string> OptionsIn(string section) =>

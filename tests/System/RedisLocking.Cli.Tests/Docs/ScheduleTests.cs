@@ -12,14 +12,14 @@ public sealed class ScheduleTests
     private static readonly RootCommand Root = RedislockCommand.Create(new CommandHost(TimeProvider.System));
 
     [Fact]
-    public void The_cron_line_has_five_times_a_user_and_a_command_that_redislock_reads()
+    public void Documented_crontab_line_has_a_valid_schedule_and_command()
     {
         string[] words = [.. System.CommandLine.Parsing.CommandLineParser.SplitCommandLine(Document.Code(Page, "cron").ShouldHaveSingleItem().Trim())];
 
         words[..5].ShouldAllBe(time => time == "*" || time.All(char.IsDigit));
         words[6].ShouldStartWith("REDISLOCK_REDIS=");
         words[7].ShouldBe("/usr/local/bin/redislock");
-        Example.ShouldBeReadable(Root, words[8..], "the cron line");
+        Example.ShouldParse(Root, words[8..], "the cron line");
         words[Array.IndexOf(words, "--cron") + 1].ShouldBe(string.Join(' ', words[..5]));
 
         // cron treats the first percent sign as the end of the command.
@@ -27,7 +27,7 @@ public sealed class ScheduleTests
     }
 
     [Fact]
-    public void The_cron_job_is_one_that_kubernetes_takes()
+    public void Documented_CronJob_has_a_valid_structure()
     {
         var job = Load();
         Text(job, "apiVersion").ShouldBe("batch/v1");
@@ -55,14 +55,14 @@ public sealed class ScheduleTests
     }
 
     [Fact]
-    public void Its_container_runs_a_command_that_redislock_reads_with_its_redis_from_a_secret()
+    public void Documented_CronJob_has_a_valid_command_and_reads_Redis_from_a_Secret()
     {
         var containers = (YamlSequenceNode)Map(Load(), "spec", "jobTemplate", "spec", "template", "spec").Children["containers"];
         var container = (YamlMappingNode)containers.Children.ShouldHaveSingleItem();
         Keys(container).ShouldBe(["name", "image", "command", "args", "env"], ignoreOrder: true);
 
         Texts(container, "command").ShouldBe(["redislock"]);
-        Example.ShouldBeReadable(Root, Texts(container, "args"), "the CronJob");
+        Example.ShouldParse(Root, Texts(container, "args"), "the CronJob");
         Texts(container, "args").ShouldContain("--");
         Texts(container, "args").ShouldContain(Text(Map(Load(), "spec"), "schedule"));
 
@@ -78,12 +78,12 @@ public sealed class ScheduleTests
         return (YamlMappingNode)yaml.Documents.ShouldHaveSingleItem().RootNode;
     }
 
-    private static YamlMappingNode Map(YamlMappingNode node, params string[] path) => path.Aggregate(node, (one, key) => (YamlMappingNode)one.Children[key]);
+    private static YamlMappingNode Map(YamlMappingNode node, params string[] path) => path.Aggregate(node, (child, key) => (YamlMappingNode)child.Children[key]);
 
     private static IEnumerable<string> Keys(YamlMappingNode node) => node.Children.Keys.Select(key => ((YamlScalarNode)key).Value!);
 
     private static string Text(YamlMappingNode node, string key) => ((YamlScalarNode)node.Children[key]).Value!;
 
     private static List<string> Texts(YamlMappingNode node, string key) =>
-        [.. ((YamlSequenceNode)node.Children[key]).Children.Select(one => ((YamlScalarNode)one).Value!)];
+        [.. ((YamlSequenceNode)node.Children[key]).Children.Select(child => ((YamlScalarNode)child).Value!)];
 }

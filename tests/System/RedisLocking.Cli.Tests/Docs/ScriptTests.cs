@@ -7,12 +7,12 @@ namespace RedisLocking.Cli.Tests.Docs;
 public sealed class ScriptTests
 {
     [Fact]
-    public async Task It_ends_with_the_code_of_a_refused_acquire()
+    public async Task Documented_script_exits_with_the_code_of_a_failed_acquire()
     {
-        const string RefusingTool = """redislock() { [ "$1" != acquire ] || return 75; }""";
+        const string FailingTool = """redislock() { [ "$1" != acquire ] || return 75; }""";
         var section = Document.Section(RepositoryRoot.Read("docs/cli.md"), "acquire, renew, release");
 
-        using var bash = Process.Start("bash", ["--norc", "-c", $"{RefusingTool}\n{Document.Code(section, "sh").First()}"]);
+        using var bash = Process.Start("bash", ["--norc", "-c", $"{FailingTool}\n{Document.Code(section, "sh").First()}"]);
         await bash.WaitForExitAsync().WithPatience();
 
         bash.ExitCode.ShouldBe(75);

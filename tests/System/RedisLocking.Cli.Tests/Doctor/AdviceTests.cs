@@ -19,45 +19,45 @@ public sealed partial class AdviceTests
     [InlineData("+@connection allkeys allchannels")]
     [InlineData("+@connection %R~* +@read +subscribe")]
     [InlineData("+@all")]
-    public async Task One_round_gives_all_rights(string rules)
+    public async Task Following_the_advice_once_grants_all_permissions(string rules)
     {
         await using var redis = await RedisServer.StartAsync();
         await CreateUserAsync([redis], rules);
 
-        await FollowAsync((await Examined.RunAsync(redis.Endpoint + Login, Examined.Short)).Check("rights").Advice!, [redis]);
+        await FollowAsync((await DoctorRunner.RunAsync(redis.Endpoint + Login, DoctorRunner.ShortTimeout)).Check("rights").Advice!, [redis]);
 
-        (await Examined.RunAsync(redis.Endpoint + Login)).ShouldHaveOnly(("persistence", Status.Warning));
+        (await DoctorRunner.RunAsync(redis.Endpoint + Login)).ShouldHaveOnly(("persistence", Status.Warning));
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("+echo")]
-    public async Task A_user_that_cannot_connect_is_told_the_rule_although_the_timeout_is_short(string rules)
+    public async Task User_that_cannot_connect_gets_the_ACL_rule_despite_a_short_timeout(string rules)
     {
         await using var redis = await RedisServer.StartAsync();
         await CreateUserAsync([redis], rules);
 
-        var message = await Examined.UnavailableAsync(redis.Endpoint + Login, DefaultTimeout);
+        var message = await DoctorRunner.UnavailableAsync(redis.Endpoint + Login, DefaultTimeout);
 
         message.ShouldNotContain("IOCP");
         await FollowAsync(message, [redis]);
-        (await Examined.RunAsync(redis.Endpoint + Login)).Check("rights").Summary.ShouldStartWith("The Redis user lacks +eval");
+        (await DoctorRunner.RunAsync(redis.Endpoint + Login)).Check("rights").Summary.ShouldStartWith("The Redis user lacks +eval");
     }
 
     [Fact]
-    public async Task In_a_Cluster_each_primary_gets_its_rules()
+    public async Task Advice_lists_the_missing_rules_for_each_cluster_primary()
     {
         await using var redis = await RedisCluster.StartAsync();
         foreach (var rules in (string[])["+@connection", "allkeys allchannels +@all -cluster"])
         {
             await CreateUserAsync(redis.Nodes, rules);
-            await FollowAsync(await Examined.UnavailableAsync(redis.Nodes[0].Endpoint + Login), redis.Nodes);
+            await FollowAsync(await DoctorRunner.UnavailableAsync(redis.Nodes[0].Endpoint + Login), redis.Nodes);
         }
 
         await redis.Nodes[0].CliAsync("ACL", "SETUSER", "app", "-xdel");
         await redis.Nodes[1].CliAsync("ACL", "SETUSER", "app", "-lpop");
 
-        var advice = (await Examined.RunAsync(redis.Nodes[0].Endpoint + Login)).Check("rights").Advice!;
+        var advice = (await DoctorRunner.RunAsync(redis.Nodes[0].Endpoint + Login)).Check("rights").Advice!;
 
         advice.ShouldContain($"on {redis.Nodes[0].Endpoint}: ACL SETUSER app +xdel");
         advice.ShouldContain($"on {redis.Nodes[1].Endpoint}: ACL SETUSER app +lpop");
@@ -65,7 +65,7 @@ public sealed partial class AdviceTests
     }
 
     [Fact]
-    public async Task With_Sentinels_the_rules_of_servers_and_Sentinels_are_named()
+    public async Task Advice_lists_separate_rules_for_servers_and_Sentinels()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         foreach (var (onServers, onSentinels) in ((string, string)[])[("+@all", "+@connection"), ("+@all", ""), ("+@connection", "+@all"), ("", "+@all")])
@@ -73,21 +73,21 @@ public sealed partial class AdviceTests
             await CreateUserAsync(redis.Servers, onServers);
             await CreateUserAsync(redis.Sentinels, onSentinels);
 
-            var advice = (await Examined.UnavailableAsync(redis.SentinelConnectionString + Login, DefaultTimeout)).Split("on each Sentinel");
+            var advice = (await DoctorRunner.UnavailableAsync(redis.SentinelConnectionString + Login, DefaultTimeout)).Split("on each Sentinel");
 
             await FollowAsync(advice[0], redis.Servers);
             await FollowAsync(advice[1], redis.Sentinels);
-            var diagnosis = await Examined.RunAsync(redis.SentinelConnectionString + Login);
+            var diagnosis = await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login);
             diagnosis.Check("servers").Status.ShouldBe(Status.Ok);
             diagnosis.Check("sentinels").Summary.ShouldStartWith("A failover starts after");
         }
 
         await redis.Sentinels[0].CliAsync("ACL", "SETUSER", "app", "-sentinel");
-        (await Examined.RunAsync(redis.SentinelConnectionString + Login)).Check("sentinels").Advice!.ShouldContain($"ACL SETUSER app {Sentinels.Rules}");
+        (await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login)).Check("sentinels").Advice!.ShouldContain($"ACL SETUSER app {SentinelCheck.Rules}");
     }
 
     [Fact]
-    public void The_rules_for_Sentinels_are_the_documented_ones() => RepositoryRoot.Read("docs/redis.md").ShouldContain($"`{Sentinels.Rules}`");
+    public void Advised_Sentinel_rules_match_the_documentation() => RepositoryRoot.Read("docs/redis.md").ShouldContain($"`{SentinelCheck.Rules}`");
 
     private static async Task CreateUserAsync(IEnumerable<RedisServer> servers, string rules)
     {
@@ -103,8 +103,8 @@ public sealed partial class AdviceTests
         foreach (var server in servers)
         {
             var user = (await server.CliAsync("ACL", "LIST")).Texts.Single(line => line!.StartsWith("user app ", StringComparison.Ordinal))!.Split(' ');
-            string?[] has = [user.Contains("~*") ? "allkeys" : null, user.Contains("&*") ? "allchannels" : null];
-            foreach (var command in commands.Where(one => !has.Contains(one.Groups["unless"].Value)))
+            string?[] existingRules = [user.Contains("~*") ? "allkeys" : null, user.Contains("&*") ? "allchannels" : null];
+            foreach (var command in commands.Where(match => !existingRules.Contains(match.Groups["unless"].Value)))
                 (await server.CliAsync(command.Groups["words"].Value.Split(' '))).Text.ShouldBe("OK", advice);
         }
     }

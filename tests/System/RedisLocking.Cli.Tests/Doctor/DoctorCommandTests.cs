@@ -10,16 +10,16 @@ namespace RedisLocking.Cli.Tests.Doctor;
 public sealed partial class DoctorCommandTests
 {
     [Fact]
-    public async Task The_json_has_the_documented_shape_and_a_warning_ends_with_0()
+    public async Task Doctor_JSON_matches_the_documentation_and_a_warning_exits_with_0()
     {
         await using var redis = await RedisServer.StartAsync();
         var section = Document.Section(RepositoryRoot.Read("docs/cli.md"), "doctor");
         var documented = JsonDocument.Parse(Document.Code(section, "json").Single()).RootElement;
 
-        var ended = await Redislock.RunAsync(redis, "doctor", "--json");
+        var result = await Redislock.RunAsync(redis, "doctor", "--json");
 
-        ended.ExitCode.ShouldBe(0, ended.Output + ended.Error);
-        var printed = JsonDocument.Parse(ended.Output).RootElement;
+        result.ExitCode.ShouldBe(0, result.Output + result.Error);
+        var printed = JsonDocument.Parse(result.Output).RootElement;
         Fields(printed).ShouldBe(Fields(documented));
         Fields(printed.GetProperty("nodes")[0]).ShouldBe(Fields(documented.GetProperty("nodes")[0]));
         Fields(printed.GetProperty("checks")[0]).ShouldBe(Fields(documented.GetProperty("checks")[0]));
@@ -28,25 +28,25 @@ public sealed partial class DoctorCommandTests
             .ShouldBe(
                 DocumentedId().Matches(section[section.IndexOf("| check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)])
                     .Select(match => match.Value));
-        await Examined.ShouldBeEmptyAsync(redis);
+        await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
 
     [Theory]
     [InlineData("volatile-lru", "failed\teviction\tThe policy is volatile-lru.")]
     [InlineData("noeviction", "warning\tpersistence\tThe append-only file is off.", "--strict")]
-    public async Task A_failure_or_a_strict_warning_comes_first_and_ends_with_78(string policy, string first, params string[] options)
+    public async Task Failure_or_strict_warning_is_printed_first_and_exits_with_78(string policy, string first, params string[] options)
     {
         await using var redis = await RedisServer.StartAsync(new() { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", policy] });
 
-        var ended = await Redislock.RunAsync(redis, ["doctor", .. options]);
+        var result = await Redislock.RunAsync(redis, ["doctor", .. options]);
 
-        ended.ExitCode.ShouldBe(78, ended.Error);
-        ended.Output.ShouldStartWith(first);
-        await Examined.ShouldBeEmptyAsync(redis);
+        result.ExitCode.ShouldBe(78, result.Error);
+        result.Output.ShouldStartWith(first);
+        await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
 
     [Fact]
-    public async Task After_an_interruption_no_key_is_left()
+    public async Task Interrupted_doctor_command_leaves_no_keys()
     {
         // Without PUBLISH, the tool waits for a handoff message until it times out.
         await using var redis = await RestrictedRedis.StartAsync();
@@ -56,8 +56,8 @@ public sealed partial class DoctorCommandTests
 
         doctor.Signal(Redislock.Int);
 
-        (await doctor.EndAsync()).ShouldBe(new Redislock.Ended(130, "", "redislock: The examination was interrupted. No key of this run is left.\n"));
-        await Examined.ShouldBeEmptyAsync(redis.Server);
+        (await doctor.WaitForExitAsync()).ShouldBe(new Redislock.Result(130, "", "redislock: The examination was interrupted. No key of this run is left.\n"));
+        await DoctorRunner.ShouldBeEmptyAsync(redis.Server);
     }
 
     private static IEnumerable<string> Fields(JsonElement element) => element.EnumerateObject().Select(field => field.Name);

@@ -7,12 +7,12 @@ namespace RedisLocking.Cli.Tests.Doctor;
 public sealed class OneServerTests
 {
     [Fact]
-    public async Task A_safe_server_passes_and_keeps_its_keys_and_settings()
+    public async Task Doctor_passes_a_safe_server_without_changing_its_keys_or_settings()
     {
-        await using var redis = await RedisServer.StartAsync(Examined.Safe);
+        await using var redis = await RedisServer.StartAsync(DoctorRunner.Safe);
         await redis.CliAsync("MSET", "locks:{mutex}", "mine", "locks:token", "7", "store:revision", "7");
 
-        var diagnosis = await Examined.RunAsync(redis.ConnectionString);
+        var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString);
 
         diagnosis.ShouldHaveOnly();
         diagnosis.Setup.ShouldBe("single");
@@ -23,31 +23,31 @@ public sealed class OneServerTests
     }
 
     [Fact]
-    public async Task Another_database_is_left_empty()
+    public async Task Doctor_leaves_a_non_default_database_empty()
     {
-        await using var redis = await RedisServer.StartAsync(Examined.Safe);
+        await using var redis = await RedisServer.StartAsync(DoctorRunner.Safe);
 
-        (await Examined.RunAsync($"{redis.ConnectionString},defaultDatabase=3")).ShouldHaveOnly();
+        (await DoctorRunner.RunAsync($"{redis.ConnectionString},defaultDatabase=3")).ShouldHaveOnly();
 
         (await redis.CliAsync("INFO", "keyspace")).Text!.ShouldNotContain("db");
     }
 
     [Fact]
-    public async Task A_server_that_fills_up_is_a_warning_and_then_a_failure_with_advice()
+    public async Task Doctor_warns_when_memory_is_nearly_full_and_fails_when_it_is_full()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.CliAsync("SETRANGE", "filler", "50000000", "x");
-        var used = Node.Number(Node.Pairs((await redis.CliAsync("INFO", "memory")).Text!.Split("\r\n"), ':')["used_memory"]);
+        var used = Node.ParseNumber(Node.ParsePairs((await redis.CliAsync("INFO", "memory")).Text!.Split("\r\n"), ':')["used_memory"]);
 
         await redis.CliAsync("CONFIG", "SET", "maxmemory", $"{used * 100 / 92}");
-        var nearlyFull = await Examined.RunAsync(redis.ConnectionString);
+        var nearlyFull = await DoctorRunner.RunAsync(redis.ConnectionString);
         await redis.CliAsync("CONFIG", "SET", "maxmemory", "10mb");
-        var full = await Examined.RunAsync(redis.ConnectionString);
+        var full = await DoctorRunner.RunAsync(redis.ConnectionString);
 
         nearlyFull.ShouldHaveOnly(("memory", Status.Warning), ("persistence", Status.Warning));
         full.ShouldHaveOnly(("memory", Status.Failed), ("persistence", Status.Warning), ("mutex", Status.Failed), ("values", Status.Failed));
-        full.Check("mutex").ShouldBe(new Check("mutex", Status.Failed, "Redis has reached its maxmemory, so writes are rejected.", Memory.Cure));
-        full.Check("values").Advice.ShouldBe(Memory.Cure);
+        full.Check("mutex").ShouldBe(new Check("mutex", Status.Failed, "Redis has reached its maxmemory, so writes are rejected.", MemoryCheck.Advice));
+        full.Check("values").Advice.ShouldBe(MemoryCheck.Advice);
         (await redis.CliAsync("KEYS", "*")).Texts.ShouldBe(["filler"]);
     }
 
@@ -56,85 +56,85 @@ public sealed class OneServerTests
     {
         await using var redis = await RedisServer.StartAsync(new() { ExtraArguments = ["--min-replicas-to-write", "1"] });
 
-        var diagnosis = await Examined.RunAsync(redis.ConnectionString, Examined.Short);
+        var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString, DoctorRunner.ShortTimeout);
 
         diagnosis.Check("replicas").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("mutex").Advice.ShouldBe(Replication.CureOfTooFew);
+        diagnosis.Check("mutex").Advice.ShouldBe(ReplicationCheck.TooFewReplicasAdvice);
     }
 
     [Fact]
-    public async Task An_interruption_at_any_point_leaves_no_key()
+    public async Task Doctor_leaves_no_keys_when_interrupted_at_any_point()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var proxy = TcpProxy.Start(redis.Port);
-        await Examined.RunAsync(proxy.Endpoint);
-        var all = proxy.ScriptCalls;
+        await DoctorRunner.RunAsync(proxy.Endpoint);
+        var totalCalls = proxy.ScriptCalls;
 
         await Task.WhenAll(Enumerable.Range(0, 6).Select(async _ =>
         {
-            await using var own = TcpProxy.Start(redis.Port);
-            await using var examination = Examined.Begin(own.Endpoint);
+            await using var ownProxy = TcpProxy.Start(redis.Port);
+            await using var examination = DoctorRunner.Create(ownProxy.Endpoint);
             using var interruption = new CancellationTokenSource();
             var running = examination.RunAsync(interruption.Token);
-            var calls = Random.Shared.NextInt64(1, all);
-            while (own.ScriptCalls < calls && !running.IsCompleted)
+            var calls = Random.Shared.NextInt64(1, totalCalls);
+            while (ownProxy.ScriptCalls < calls && !running.IsCompleted)
                 await Task.Delay(1);
             await interruption.CancelAsync();
             await ((Task)running).WithPatience().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
             // The first script might be part of the read-only survey, which needs no cleanup.
-            examination.Cleaned?.ShouldBe(Verdict.Ok("No key of this run is left."));
+            examination.CleanupResult?.ShouldBe(Verdict.Ok("No key of this run is left."));
         }));
 
-        await Examined.ShouldBeEmptyAsync(redis);
+        await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
 
     [Fact]
-    public async Task A_server_that_is_away_is_unavailable()
+    public async Task Doctor_reports_an_unreachable_server_as_unavailable()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
 
-        (await Examined.UnavailableAsync(redis.ConnectionString, TimeSpan.FromSeconds(1))).ShouldContain("connection to Redis");
+        (await DoctorRunner.UnavailableAsync(redis.ConnectionString, TimeSpan.FromSeconds(1))).ShouldContain("connection to Redis");
     }
 
     [Fact]
-    public async Task A_refused_login_is_named_without_the_password()
+    public async Task Doctor_reports_a_failed_login_without_the_password()
     {
         await using var redis = await RedisServer.StartAsync(new() { Password = "right" });
 
-        var message = await Examined.UnavailableAsync($"{redis.Endpoint},password=s3cret");
+        var message = await DoctorRunner.UnavailableAsync($"{redis.Endpoint},password=s3cret");
 
         message.ShouldContain("password");
         message.ShouldNotContain("s3cret");
     }
 
     [Fact]
-    public async Task A_server_that_goes_away_later_is_unavailable_and_may_keep_keys()
+    public async Task Doctor_reports_possible_leftover_keys_when_the_server_fails_during_the_run()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.CliAsync("ACL", "SETUSER", "default", "-publish");
-        await using var examination = Examined.Begin(redis.ConnectionString, Examined.Short);
+        await using var examination = DoctorRunner.Create(redis.ConnectionString, DoctorRunner.ShortTimeout);
         var running = examination.RunAsync(CancellationToken.None);
         await Eventually.BecomesTrueAsync(async () => (await redis.CliAsync("KEYS", "*:token")).Items.Count > 0, "a lock was granted");
 
         await redis.KillAsync();
 
-        (await Should.ThrowAsync<FailedException>(running)).ExitCode.ShouldBe(69);
-        examination.Cleaned!.Summary.ShouldStartWith("Keys of this run might remain");
-        examination.Cleaned.Advice!.ShouldMatch("start with locks:wake:doctor-[0-9a-f]{8}: or store:revision:doctor-");
+        (await Should.ThrowAsync<CommandException>(running)).ExitCode.ShouldBe(69);
+        examination.CleanupResult!.Summary.ShouldStartWith("Keys of this run might remain");
+        examination.CleanupResult.Advice!.ShouldMatch("start with locks:wake:doctor-[0-9a-f]{8}: or store:revision:doctor-");
     }
 
     [Fact]
-    public async Task Two_independent_primaries_fail()
+    public async Task Doctor_fails_with_two_independent_primaries()
     {
         await using var one = await RedisServer.StartAsync();
         await using var other = await RedisServer.StartAsync();
 
-        var diagnosis = await Examined.RunAsync($"{one.Endpoint},{other.Endpoint}");
+        var diagnosis = await DoctorRunner.RunAsync($"{one.Endpoint},{other.Endpoint}");
 
         diagnosis.Check("servers").Status.ShouldBe(Status.Failed);
         diagnosis.Check("servers").Summary.ShouldContain("multiple primaries");
-        await Examined.ShouldBeEmptyAsync(one, other);
+        await DoctorRunner.ShouldBeEmptyAsync(one, other);
     }
 }

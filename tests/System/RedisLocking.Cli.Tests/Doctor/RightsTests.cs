@@ -14,58 +14,58 @@ public sealed class RightsTests
     private static IEnumerable<string> Documented => Rows.SelectMany(DocumentedPermissions.Row).Distinct();
 
     [Fact]
-    public void Every_documented_command_is_tried() =>
-        Permissions.All.SelectMany(one => one.Trials).Select(words => $"+{words[0]}").Distinct()
+    public void Doctor_checks_every_documented_Redis_command() =>
+        Permissions.All.SelectMany(permission => permission.TestCommands).Select(words => $"+{words[0]}").Distinct()
             .ShouldBe(Documented.Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal)), ignoreOrder: true);
 
     [Fact]
     public async Task With_the_documented_permissions_all_features_pass()
     {
-        var (diagnosis, left) = await ExamineAsync(Documented);
+        var (diagnosis, remainingKeys) = await ExamineAsync(Documented);
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning));
-        left.ShouldBeEmpty();
+        remainingKeys.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_user_of_locks_alone_gets_warnings_about_the_store()
+    public async Task User_with_only_lock_permissions_gets_warnings_about_the_store()
     {
-        var (diagnosis, left) = await ExamineAsync(DocumentedPermissions.Line);
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedPermissions.Line);
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning), ("rights", Status.Warning), ("values", Status.Warning));
         diagnosis.Check("rights").Advice!.ShouldContain("ACL SETUSER default ~store:* +hset");
         diagnosis.Check("rights").Advice!.ShouldContain("&store:revision:*");
         diagnosis.Check("history").Status.ShouldBe(Status.Skipped);
-        left.ShouldBeEmpty();
+        remainingKeys.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task All_missing_commands_and_the_channel_are_named_at_once()
+    public async Task All_missing_commands_and_channels_are_reported_together()
     {
-        var (diagnosis, left) = await ExamineAsync(Documented.Except(["+zrevrange", "+zcount", "&locks:wake:*"]));
+        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except(["+zrevrange", "+zcount", "&locks:wake:*"]));
 
         diagnosis.Check("rights").Status.ShouldBe(Status.Failed);
         diagnosis.Check("rights").Summary
             .ShouldBe("The Redis user lacks +zrevrange for all locks; &locks:wake:* for messages to waiters; +zcount for administration.");
-        left.ShouldBeEmpty();
+        remainingKeys.ShouldBeEmpty();
     }
 
     [Theory]
     [InlineData("&locks:wake:*")]
     [InlineData("+subscribe")]
-    public async Task Waiting_without_messages_is_a_warning(string missing)
+    public async Task Missing_pub_sub_permission_produces_a_warning(string missing)
     {
-        var (diagnosis, left) = await ExamineAsync(Documented.Except([missing]));
+        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except([missing]));
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning), ("rights", Status.Warning), ("waiting", Status.Warning));
         diagnosis.Check("rights").Advice!.ShouldEndWith($"ACL SETUSER default {missing} +unsubscribe");
-        left.ShouldBeEmpty();
+        remainingKeys.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Without_SCAN_only_records_of_the_store_are_left_and_they_have_a_ttl()
+    public async Task Doctor_without_SCAN_leaves_only_store_records_that_expire()
     {
-        var (diagnosis, left) = await ExamineAsync(Documented.Except(["+scan"]));
+        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except(["+scan"]));
 
         diagnosis.ShouldHaveOnly(
             ("persistence", Status.Warning),
@@ -73,39 +73,39 @@ public sealed class RightsTests
             ("administration", Status.Warning),
             ("listing", Status.Warning),
             ("cleanup", Status.Unknown));
-        left.ShouldAllBe(key => key.Name.StartsWith("store:", StringComparison.Ordinal) && key.Ttl > 0 && key.Ttl <= 600);
+        remainingKeys.ShouldAllBe(key => key.Name.StartsWith("store:", StringComparison.Ordinal) && key.Ttl > 0 && key.Ttl <= 600);
     }
 
     [Fact]
-    public async Task Keys_that_cannot_be_deleted_are_named()
+    public async Task Doctor_lists_the_keys_that_it_cannot_delete()
     {
-        var (diagnosis, left) = await ExamineAsync(Documented.Except(["+del"]), Examined.Short);
+        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except(["+del"]), DoctorRunner.ShortTimeout);
 
         diagnosis.Check("mutex").Status.ShouldBe(Status.Failed);
         diagnosis.Check("cleanup").Status.ShouldBe(Status.Warning);
-        left.ShouldNotBeEmpty();
-        diagnosis.LeftKeys.ShouldBe(left.Select(key => key.Name), ignoreOrder: true);
+        remainingKeys.ShouldNotBeEmpty();
+        diagnosis.LeftKeys.ShouldBe(remainingKeys.Select(key => key.Name), ignoreOrder: true);
     }
 
     [Fact]
-    public async Task A_refused_login_that_falls_back_to_the_default_user_fails()
+    public async Task Doctor_fails_when_a_rejected_login_falls_back_to_the_default_user()
     {
         await using var redis = await RedisServer.StartAsync();
 
-        var rights = (await Examined.RunAsync($"{redis.Endpoint},user=app,password=wrong")).Check("rights");
+        var rights = (await DoctorRunner.RunAsync($"{redis.Endpoint},user=app,password=wrong")).Check("rights");
 
         rights.Status.ShouldBe(Status.Failed);
         rights.Summary.ShouldStartWith("Authentication as 'app' failed");
     }
 
-    private static async Task<(Diagnosis Diagnosis, List<(string Name, long Ttl)> Left)> ExamineAsync(IEnumerable<string> rules, TimeSpan? timeout = null)
+    private static async Task<(Diagnosis Diagnosis, List<(string Name, long Ttl)> RemainingKeys)> ExamineAsync(IEnumerable<string> rules, TimeSpan? timeout = null)
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(rules);
-        var diagnosis = await Examined.RunAsync(redis.Server.ConnectionString, timeout);
-        var left = new List<(string, long)>();
+        var diagnosis = await DoctorRunner.RunAsync(redis.Server.ConnectionString, timeout);
+        var remainingKeys = new List<(string, long)>();
         foreach (var key in (await redis.Administrator.SendAsync("KEYS", "*")).Texts)
-            left.Add((key!, (await redis.Administrator.SendAsync("TTL", key!)).Number));
-        return (diagnosis, left);
+            remainingKeys.Add((key!, (await redis.Administrator.SendAsync("TTL", key!)).Number));
+        return (diagnosis, remainingKeys);
     }
 }

@@ -11,19 +11,19 @@ public sealed class VendorTests
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
 
-        var diagnosis = await Examined.RunAsync(redis.ConnectionString);
+        var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString);
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning));
         diagnosis.Setup.ShouldBe("sharded");
-        await Examined.ShouldBeEmptyAsync(redis.Primaries);
+        await DoctorRunner.ShouldBeEmptyAsync(redis.Primaries);
     }
 
     [Fact]
-    public async Task What_the_server_does_not_tell_is_unknown_and_has_advice()
+    public async Task Checks_that_the_server_blocks_are_reported_as_unknown_with_advice()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.Refuse("CONFIG", "CLIENT", "INFO", "TIME"));
 
-        var diagnosis = await Examined.RunAsync(redis.ConnectionString);
+        var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString);
 
         foreach (var id in (string[])["eviction", "persistence", "replicas", "clock"])
         {
@@ -31,6 +31,6 @@ public sealed class VendorTests
             diagnosis.Check(id).Advice.ShouldNotBeNull();
         }
 
-        await Examined.ShouldBeEmptyAsync(redis.Primaries);
+        await DoctorRunner.ShouldBeEmptyAsync(redis.Primaries);
     }
 }

@@ -15,7 +15,7 @@ public sealed class VerdictTests
     [InlineData("maxmemory_policy:volatile-lru", "Failed")]
     [InlineData("maxmemory-policy=allkeys-lfu maxmemory=0", "Warning")]
     [InlineData("maxmemory:0", "Unknown")]
-    public void Eviction_is_judged(string answers, string status) => Eviction.Check(NodeThatSays(answers)).Status.ToString().ShouldBe(status);
+    public void Eviction_status_depends_on_the_policy_and_maxmemory(string replyFields, string status) => EvictionPolicyCheck.Check(CreateNode(replyFields)).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("used_memory:5000 maxmemory:0", true, "Ok")]
@@ -28,8 +28,8 @@ public sealed class VerdictTests
     [InlineData("used_memory:1001 maxmemory:1000 maxmemory_policy:allkeys-lru", true, "Warning")]
     [InlineData("maxmemory:1000", true, "Skipped")]
     [InlineData("maxmemory=1000", true, "Unknown")]
-    public void Memory_is_judged(string answers, bool isPrimary, string status) =>
-        Memory.Check(NodeThatSays(answers) with { IsPrimary = isPrimary }).Status.ToString().ShouldBe(status);
+    public void Memory_status_depends_on_usage_policy_and_role(string replyFields, bool isPrimary, string status) =>
+        MemoryCheck.Check(CreateNode(replyFields) with { IsPrimary = isPrimary }).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("aof_enabled:1 appendfsync=everysec", "Ok")]
@@ -38,7 +38,7 @@ public sealed class VerdictTests
     [InlineData("aof_enabled:1 aof_last_write_status:err appendfsync=always", "Failed")]
     [InlineData("aof_enabled:1", "Unknown")]
     [InlineData("", "Unknown")]
-    public void Persistence_is_judged(string answers, string status) => Persistence.Check(NodeThatSays(answers)).Status.ToString().ShouldBe(status);
+    public void Persistence_status_depends_on_the_append_only_settings(string replyFields, string status) => PersistenceCheck.Check(CreateNode(replyFields)).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("connected_slaves:0", "Ok")]
@@ -49,15 +49,15 @@ public sealed class VerdictTests
     [InlineData("connected_slaves:0 min-replicas-to-write=1", "Failed")]
     [InlineData("connected_slaves:2", "Unknown")]
     [InlineData("min-replicas-to-write=1", "Unknown")]
-    public void Replicas_are_judged(string answers, string status) =>
-        Replication.Check(NodeThatSays(answers), isCluster: false).Status.ToString().ShouldBe(status);
+    public void Replication_status_depends_on_connected_and_required_replicas(string replyFields, string status) =>
+        ReplicationCheck.Check(CreateNode(replyFields), isCluster: false).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("num-other-sentinels:2 quorum:2 down-after-milliseconds:5000", "Ok")]
     [InlineData("num-other-sentinels:2 quorum:2 down-after-milliseconds:30000", "Warning")]
     [InlineData("num-other-sentinels:0 quorum:2 down-after-milliseconds:5000", "Warning")]
-    public void Sentinels_are_judged(string fields, string status) =>
-        Sentinels.Check(Node.Pairs(fields.Split(' '), ':'), unreached: []).Status.ToString().ShouldBe(status);
+    public void Sentinel_status_depends_on_the_quorum_and_failover_delay(string fields, string status) =>
+        SentinelCheck.Check(Node.ParsePairs(fields.Split(' '), ':'), unreachable: []).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData(0, 10, 1, "All servers are within 11 ms of this machine.")]
@@ -65,24 +65,24 @@ public sealed class VerdictTests
     [InlineData(400, -400, 200, "All servers are within 600 ms of this machine.")]
     [InlineData(-5000, -4900, 1, "The clock of a:1 is 5 s behind this machine's.")]
     [InlineData(0, null, 1, "b:1 does not allow TIME.")]
-    public void Clocks_are_compared_with_the_error_of_their_readings(int a, int? b, int error, string summary)
+    public void Clock_comparison_accounts_for_measurement_error(int a, int? b, int error, string summary)
     {
         Node WithClock(string host, int? ahead) =>
             new(new DnsEndPoint(host, 1), IsPrimary: true) { Clock = ahead is { } known ? new(TimeSpan.FromMilliseconds(known), TimeSpan.FromMilliseconds(error)) : null };
 
-        Clocks.Check([WithClock("a", a), WithClock("b", b)]).Summary.ShouldStartWith(summary);
+        ClockCheck.Check([WithClock("a", a), WithClock("b", b)]).Summary.ShouldStartWith(summary);
     }
 
     [Theory]
     [InlineData(1, "Ok")]
     [InlineData(80, "Warning")]
-    public void Latency_is_judged_by_the_median(int median, string status) =>
-        Latency.Check([NodeThatSays("") with { RoundTrips = [TimeSpan.Zero, TimeSpan.FromMilliseconds(median), TimeSpan.FromSeconds(1)] }]).Status.ToString()
+    public void Latency_status_depends_on_the_median(int median, string status) =>
+        LatencyCheck.Check([CreateNode("") with { RoundTrips = [TimeSpan.Zero, TimeSpan.FromMilliseconds(median), TimeSpan.FromSeconds(1)] }]).Status.ToString()
             .ShouldBe(status);
 
     [Fact]
-    public void Nodes_that_differ_are_named_the_worst_first() =>
-        Verdict.OfNodes(
+    public void Combined_verdict_lists_the_worst_nodes_first() =>
+        Verdict.Combine(
             [
                 ("a", Verdict.Ok("Fine.")),
                 ("b", Verdict.Unknown("Silent.", "Ask.")),
@@ -91,6 +91,6 @@ public sealed class VerdictTests
             ])
             .ShouldBe(Verdict.Failed("On c, d: Bad. On b: Silent.", "Fix. Ask."));
 
-    private static Node NodeThatSays(string answers) =>
-        new(new DnsEndPoint("a", 1), IsPrimary: true) { Info = Node.Pairs(answers.Split(' '), ':'), Settings = Node.Pairs(answers.Split(' '), '=') };
+    private static Node CreateNode(string replyFields) =>
+        new(new DnsEndPoint("a", 1), IsPrimary: true) { Info = Node.ParsePairs(replyFields.Split(' '), ':'), Settings = Node.ParsePairs(replyFields.Split(' '), '=') };
 }

@@ -6,13 +6,13 @@ internal sealed class Journal : IDisposable
     private readonly string _path = Path.GetTempFileName();
 
     /// <summary>Returns a command that logs its start, sleeps, and logs its completion.</summary>
-    public string[] Command(string who, string pause = "0.2") =>
-        ["sh", "-c", $"echo begin {who} >> {_path}; sleep {pause}; echo end {who} >> {_path}"];
+    public string[] Command(string name, string pause = "0.2") =>
+        ["sh", "-c", $"echo begin {name} >> {_path}; sleep {pause}; echo end {name} >> {_path}"];
 
     public IReadOnlyList<string> Lines => File.ReadAllLines(_path);
 
     /// <summary>Asserts that each command completed before the next one started.</summary>
-    public void ShouldBeOneAfterTheOther(int commands)
+    public void ShouldBeSequential(int commands)
     {
         var lines = Lines;
         lines.Count.ShouldBe(2 * commands);

@@ -11,7 +11,7 @@ internal sealed class LockServer : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
 
-    private static readonly string Assembly = typeof(LockServer).Assembly
+    private static readonly string ServerAssembly = typeof(LockServer).Assembly
         .GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(one => one.Key == "Server").Value!;
 
@@ -33,7 +33,7 @@ internal sealed class LockServer : IAsyncDisposable
     {
         string[] command =
         [
-            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), Assembly,
+            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), ServerAssembly,
             "--environment",
             "Development",
             "--urls",
@@ -49,10 +49,10 @@ internal sealed class LockServer : IAsyncDisposable
     }
 
     /// <summary>Runs redislock against this service and waits for it to exit.</summary>
-    public async Task<Redislock.Ended> RunAsync(params IEnumerable<string> arguments)
+    public async Task<Redislock.Result> RunAsync(params IEnumerable<string> arguments)
     {
         await using var run = Start(arguments);
-        return await run.EndAsync();
+        return await run.WaitForExitAsync();
     }
 
     /// <summary>Starts redislock against this service.</summary>

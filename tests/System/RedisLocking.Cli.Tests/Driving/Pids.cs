@@ -20,7 +20,7 @@ internal static class Pids
     }
 
     /// <summary>Returns the ID of a process's most recent child.</summary>
-    public static int LastChildOf(int id)
+    public static int GetLastChild(int id)
     {
         var process = id.ToString(CultureInfo.InvariantCulture);
         return Parse(File.ReadAllText($"/proc/{process}/task/{process}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)[^1]);

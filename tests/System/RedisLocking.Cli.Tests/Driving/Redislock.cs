@@ -28,8 +28,8 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     private readonly Process _process;
     private readonly Task<string> _error;
-    private readonly StringBuilder _read = new();
-    private readonly StringBuilder _said = new();
+    private readonly StringBuilder _consumedOutput = new();
+    private readonly StringBuilder _errorText = new();
 
     private Redislock(Process process)
     {
@@ -70,10 +70,10 @@ internal sealed partial class Redislock : IAsyncDisposable
     }
 
     /// <summary>Runs redislock and waits for it to exit.</summary>
-    public static async Task<Ended> RunAsync(RedisServer server, params IEnumerable<string> arguments)
+    public static async Task<Result> RunAsync(RedisServer server, params IEnumerable<string> arguments)
     {
         await using var run = Start(server, arguments);
-        return await run.EndAsync();
+        return await run.WaitForExitAsync();
     }
 
     /// <summary>Returns the next line of standard output.</summary>
@@ -81,17 +81,17 @@ internal sealed partial class Redislock : IAsyncDisposable
     {
         var line = await _process.StandardOutput.ReadLineAsync().WithPatience();
         if (line is null)
-            throw new InvalidOperationException($"redislock exited with code {(await EndAsync()).ExitCode}. Standard error: {await _error.WithPatience()}");
-        _read.AppendLine(line);
+            throw new InvalidOperationException($"redislock exited with code {(await WaitForExitAsync()).ExitCode}. Standard error: {await _error.WithPatience()}");
+        _consumedOutput.AppendLine(line);
         return line;
     }
 
     /// <summary>Waits until standard error contains the text.</summary>
-    public Task SaysAsync(string text) => Eventually.BecomesTrueAsync(
+    public Task WaitForErrorAsync(string text) => Eventually.BecomesTrueAsync(
         () =>
         {
-            lock (_said)
-                return _said.ToString().Contains(text, StringComparison.Ordinal);
+            lock (_errorText)
+                return _errorText.ToString().Contains(text, StringComparison.Ordinal);
         },
         $"redislock wrote '{text}'");
 
@@ -107,14 +107,14 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     public static void Signal(int process, int signal) => Kill(process, signal).ShouldBe(0);
 
-    public void KillAtOnce() => _process.Kill();
+    public void KillImmediately() => _process.Kill();
 
     /// <summary>Waits for the process to exit. The default timeout is one minute.</summary>
-    public async Task<Ended> EndAsync(TimeSpan? within = null)
+    public async Task<Result> WaitForExitAsync(TimeSpan? timeout = null)
     {
         var output = _process.StandardOutput.ReadToEndAsync();
-        await _process.WaitForExitAsync().WaitAsync(within ?? TimeSpan.FromMinutes(1));
-        return new Ended(_process.ExitCode, _read + await output.WithPatience(), await _error.WithPatience());
+        await _process.WaitForExitAsync().WaitAsync(timeout ?? TimeSpan.FromMinutes(1));
+        return new Result(_process.ExitCode, _consumedOutput + await output.WithPatience(), await _error.WithPatience());
     }
 
     public async ValueTask DisposeAsync()
@@ -132,16 +132,16 @@ internal sealed partial class Redislock : IAsyncDisposable
         var buffer = new char[4096];
         while (await _process.StandardError.ReadAsync(buffer) is var count and > 0)
         {
-            lock (_said)
-                _said.Append(buffer, 0, count);
+            lock (_errorText)
+                _errorText.Append(buffer, 0, count);
         }
 
-        return _said.ToString();
+        return _errorText.ToString();
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int pid, int signal);
 
     /// <summary>Represents the exit code and output of a run.</summary>
-    internal sealed record Ended(int ExitCode, string Output, string Error);
+    internal sealed record Result(int ExitCode, string Output, string Error);
 }

@@ -39,11 +39,11 @@ internal sealed class RepeatingProxy : IAsyncDisposable
             using var body = new MemoryStream();
             await context.Request.InputStream.CopyToAsync(body);
             (await SendAsync(context.Request, body.ToArray())).Dispose();
-            using var answer = await SendAsync(context.Request, body.ToArray());
+            using var response = await SendAsync(context.Request, body.ToArray());
             Repeated.Enqueue(context.Request.HttpMethod);
-            context.Response.StatusCode = (int)answer.StatusCode;
-            context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
-            context.Response.Close(await answer.Content.ReadAsByteArrayAsync(), willBlock: false);
+            context.Response.StatusCode = (int)response.StatusCode;
+            context.Response.ContentType = response.Content.Headers.ContentType?.ToString();
+            context.Response.Close(await response.Content.ReadAsByteArrayAsync(), willBlock: false);
         }
     }
 

@@ -10,13 +10,13 @@ namespace RedisLocking.Cli.Tests.Driving;
 internal sealed class ScriptedService : IAsyncDisposable
 {
     public static readonly string Handle = new('A', 64);
-    public static readonly Answer Granted = new(201, $$"""{"lease":"{{Handle}}","name":"job","token":7,"expiresIn":3600}""");
+    public static readonly Response Granted = new(201, $$"""{"lease":"{{Handle}}","name":"job","token":7,"expiresIn":3600}""");
 
     private readonly HttpListener _listener = new();
     private readonly ConcurrentQueue<Request> _requests = [];
     private readonly Task _serving;
 
-    public ScriptedService(Func<Request, Answer?> script)
+    public ScriptedService(Func<Request, Response?> script)
     {
         Address = $"http://127.0.0.1:{LoopbackPort.Pick()}/";
         _listener.Prefixes.Add(Address);
@@ -28,7 +28,7 @@ internal sealed class ScriptedService : IAsyncDisposable
 
     public IReadOnlyList<Request> Requests => [.. _requests];
 
-    public static Answer Problem(int status, string code, string detail = "Try again.", string more = "") =>
+    public static Response Problem(int status, string code, string detail = "Try again.", string more = "") =>
         new(status, $$"""{"type":"urn:redislocking:problem:{{code}}","detail":"{{detail}}"{{more}}}""");
 
     public async ValueTask DisposeAsync()
@@ -37,7 +37,7 @@ internal sealed class ScriptedService : IAsyncDisposable
         await _serving;
     }
 
-    private async Task ServeAsync(Func<Request, Answer?> script)
+    private async Task ServeAsync(Func<Request, Response?> script)
     {
         while (await _listener.NextAsync() is { } context)
         {
@@ -49,13 +49,13 @@ internal sealed class ScriptedService : IAsyncDisposable
                 context.Request.Headers["Idempotency-Key"],
                 await body.ReadToEndAsync());
             _requests.Enqueue(request);
-            if (script(request) is not { } answer)
+            if (script(request) is not { } response)
                 continue;
-            context.Response.StatusCode = answer.Status;
-            context.Response.ContentType = answer is { Status: >= 400, Body: not "" } ? "application/problem+json" : "application/json";
+            context.Response.StatusCode = response.Status;
+            context.Response.ContentType = response is { Status: >= 400, Body: not "" } ? "application/problem+json" : "application/json";
             try
             {
-                context.Response.Close(Encoding.UTF8.GetBytes(answer.Body), willBlock: false);
+                context.Response.Close(Encoding.UTF8.GetBytes(response.Body), willBlock: false);
             }
             catch (Exception closed) when (closed is HttpListenerException or ObjectDisposedException)
             {
@@ -69,5 +69,5 @@ internal sealed class ScriptedService : IAsyncDisposable
         public string? Wait => (string?)JsonNode.Parse(Body)!["wait"];
     }
 
-    internal sealed record Answer(int Status, string Body = "");
+    internal sealed record Response(int Status, string Body = "");
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tests.Jobs;
 /// <summary>Tests <c>run --cron</c> on each store. Each process represents one host.</summary>
 public abstract class CronContract
 {
-    private const string Blocks = "echo $REDISLOCK_ATTEMPT; read -r code; exit $code";
+    private const string BlockingScript = "echo $REDISLOCK_ATTEMPT; read -r code; exit $code";
 
     private readonly string _job = $"job/{Guid.NewGuid():N}";
     private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
@@ -15,42 +15,42 @@ public abstract class CronContract
     [Fact]
     public async Task One_host_runs_the_occurrence_and_late_hosts_skip_it_silently()
     {
-        (await RunAsync("echo $REDISLOCK_OCCURRENCE")).ShouldBe(new Redislock.Ended(0, $"{_due.UtcDateTime:s}Z\n", ""));
+        (await RunAsync("echo $REDISLOCK_OCCURRENCE")).ShouldBe(new Redislock.Result(0, $"{_due.UtcDateTime:s}Z\n", ""));
 
-        (await RunAsync("echo again")).ShouldBe(new Redislock.Ended(0, "", ""));
-        await using var earlier = Host(_due.AddMinutes(-1), "echo earlier", "--json");
-        Skipped(await earlier.EndAsync()).ShouldBe("superseded");
+        (await RunAsync("echo again")).ShouldBe(new Redislock.Result(0, "", ""));
+        await using var earlier = StartHost(_due.AddMinutes(-1), "echo earlier", "--json");
+        GetSkipReason(await earlier.WaitForExitAsync()).ShouldBe("superseded");
     }
 
     [Fact]
-    public async Task A_waiting_host_takes_over_from_one_that_dies_and_from_a_command_that_fails()
+    public async Task Waiting_host_takes_over_after_a_crash_or_a_failed_command()
     {
-        await using var dying = Host(_due, Blocks, "--ttl", "5s");
+        await using var dying = StartHost(_due, BlockingScript, "--ttl", "5s");
         (await dying.NextLineAsync()).ShouldBe("1");
-        await using var failing = Host(_due, Blocks);
+        await using var failing = StartHost(_due, BlockingScript);
         await UntilWaitingAsync(1);
-        await using var succeeding = Host(_due, Blocks);
+        await using var succeeding = StartHost(_due, BlockingScript);
         await UntilWaitingAsync(2);
 
-        dying.KillAtOnce();
+        dying.KillImmediately();
         (await failing.NextLineAsync()).ShouldBe("2");
-        await using var spare = Host(_due, Blocks, "--json");
+        await using var spare = StartHost(_due, BlockingScript, "--json");
         await UntilWaitingAsync(2);
         await failing.WriteAsync("7\n");
         (await succeeding.NextLineAsync()).ShouldBe("3");
         await succeeding.WriteAsync("0\n");
 
-        ((await failing.EndAsync()).ExitCode, (await succeeding.EndAsync()).ExitCode).ShouldBe((7, 0));
-        Skipped(await spare.EndAsync()).ShouldBe("already-completed");
+        ((await failing.WaitForExitAsync()).ExitCode, (await succeeding.WaitForExitAsync()).ExitCode).ShouldBe((7, 0));
+        GetSkipReason(await spare.WaitForExitAsync()).ShouldBe("already-completed");
     }
 
     [Fact]
-    public async Task A_failure_uses_up_an_attempt_and_a_shutdown_neither_does_nor_completes()
+    public async Task Failed_command_uses_an_attempt_but_a_shutdown_does_not()
     {
-        await using var stopped = Host(_due, "trap 'exit 0' TERM; echo begun; while :; do sleep 0.1; done", "--attempts", "1");
+        await using var stopped = StartHost(_due, "trap 'exit 0' TERM; echo begun; while :; do sleep 0.1; done", "--attempts", "1");
         await stopped.NextLineAsync();
         stopped.Signal(Redislock.Term);
-        (await stopped.EndAsync()).ExitCode.ShouldBe(143);
+        (await stopped.WaitForExitAsync()).ExitCode.ShouldBe(143);
 
         (await RunAsync("exit 3", "--attempts", "1")).ExitCode.ShouldBe(3);
         var givenUp = await RunAsync("echo ran", "--attempts", "1");
@@ -60,36 +60,36 @@ public abstract class CronContract
     }
 
     [Fact]
-    public async Task A_command_that_lost_its_lock_is_not_complete()
+    public async Task Occurrence_is_not_completed_by_a_command_that_lost_its_lock()
     {
-        await using var broken = Host(_due, Blocks, "--ttl", "10m");
+        await using var broken = StartHost(_due, BlockingScript, "--ttl", "10m");
         await broken.NextLineAsync();
         await using var breaking = Start("break", _job, "--yes");
-        await breaking.EndAsync();
+        await breaking.WaitForExitAsync();
 
         await broken.WriteAsync("0\n");
 
-        (await broken.EndAsync()).ExitCode.ShouldBe(76);
+        (await broken.WaitForExitAsync()).ExitCode.ShouldBe(76);
         (await RunAsync("echo $REDISLOCK_ATTEMPT")).Output.ShouldBe("2\n");
     }
 
     [Fact]
-    public async Task A_wait_that_ends_is_a_conflict_only_if_no_host_has_begun_the_occurrence()
+    public async Task Wait_timeout_is_a_conflict_only_if_no_host_has_started_the_occurrence()
     {
-        await using var slow = Host(_due.AddMinutes(-1), Blocks);
+        await using var slow = StartHost(_due.AddMinutes(-1), BlockingScript);
         await slow.NextLineAsync();
 
-        await using var same = Host(_due.AddMinutes(-1), "echo ran", "--wait", "0", "--json");
-        Skipped(await same.EndAsync()).ShouldBe("busy");
+        await using var same = StartHost(_due.AddMinutes(-1), "echo ran", "--wait", "0", "--json");
+        GetSkipReason(await same.WaitForExitAsync()).ShouldBe("busy");
         (await RunAsync("echo ran", "--wait", "0")).ExitCode.ShouldBe(75);
     }
 
     [Fact]
-    public async Task A_line_that_another_command_or_schedule_keeps_from_running_says_so_and_fails_if_both_differ()
+    public async Task Jobs_that_share_a_key_warn_and_fail_if_both_command_and_schedule_differ()
     {
         var hourly = $"{_due.Minute} * * * *";
         var daily = $"{_due.Minute} {_due.Hour} * * *";
-        (await RunLineAsync(hourly, "echo", "incremental")).ShouldBe(new Redislock.Ended(0, "incremental\n", ""));
+        (await RunLineAsync(hourly, "echo", "incremental")).ShouldBe(new Redislock.Result(0, "incremental\n", ""));
 
         var others = await Task.WhenAll(
             RunLineAsync(hourly, "echo", "incremental"), RunLineAsync(hourly, "echo", "full"),
@@ -102,10 +102,10 @@ public abstract class CronContract
     }
 
     [Fact]
-    public async Task A_command_that_takes_over_from_another_one_says_so_even_if_only_their_folders_differ()
+    public async Task Takeover_by_a_command_with_a_different_path_produces_a_warning()
     {
         var cron = $"{_due.Minute} * * * *";
-        (await RunLineAsync(cron, "/bin/sh", "-c", "exit 3")).ShouldBe(new Redislock.Ended(3, "", ""));
+        (await RunLineAsync(cron, "/bin/sh", "-c", "exit 3")).ShouldBe(new Redislock.Result(3, "", ""));
 
         var other = await RunLineAsync(cron, "/bin/../bin/sh", "-c", "exit 3");
 
@@ -115,37 +115,37 @@ public abstract class CronContract
 
     private protected abstract Redislock Start(params IEnumerable<string> arguments);
 
-    private static string? Skipped(Redislock.Ended ended)
+    private static string? GetSkipReason(Redislock.Result result)
     {
-        (ended.ExitCode, ended.Output).ShouldBe((0, ""), ended.Error);
-        return JsonDocument.Parse(ended.Error.TrimEnd().Split('\n')[^1]).RootElement.GetProperty("why").GetString();
+        (result.ExitCode, result.Output).ShouldBe((0, ""), result.Error);
+        return JsonDocument.Parse(result.Error.TrimEnd().Split('\n')[^1]).RootElement.GetProperty("why").GetString();
     }
 
     /// <summary>Starts a host with a yearly schedule, so that the default wait exceeds the maximum duration of a timer.</summary>
-    private Redislock Host(DateTimeOffset due, string script, params string[] options)
+    private Redislock StartHost(DateTimeOffset due, string script, params string[] options)
     {
         var local = due.ToOffset(TimeSpan.FromHours(5.5));
         string[] schedule = ["--cron", $"{local.Minute} {local.Hour} {local.Day} {local.Month} *", "--time-zone", "Asia/Kolkata"];
         return Start(["run", "--key", _job, "--application", "reports & more", .. schedule, .. options, "--", "sh", "-c", script]);
     }
 
-    private async Task<Redislock.Ended> RunLineAsync(string cron, params string[] command)
+    private async Task<Redislock.Result> RunLineAsync(string cron, params string[] command)
     {
         await using var host = Start(["run", "--key", _job, "--cron", cron, "--", .. command]);
-        return await host.EndAsync();
+        return await host.WaitForExitAsync();
     }
 
-    private async Task<Redislock.Ended> RunAsync(string script, params string[] options)
+    private async Task<Redislock.Result> RunAsync(string script, params string[] options)
     {
-        await using var host = Host(_due, script, options);
-        return await host.EndAsync();
+        await using var host = StartHost(_due, script, options);
+        return await host.WaitForExitAsync();
     }
 
     private Task UntilWaitingAsync(int hosts) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var list = Start("list", _job, "--json");
-            return (await list.EndAsync()).Output.Contains($"\"waiters\":{hosts}", StringComparison.Ordinal);
+            return (await list.WaitForExitAsync()).Output.Contains($"\"waiters\":{hosts}", StringComparison.Ordinal);
         },
         $"{hosts} hosts wait", TimeSpan.FromMinutes(1));
 }

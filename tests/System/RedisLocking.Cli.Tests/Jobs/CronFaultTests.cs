@@ -9,45 +9,45 @@ public sealed class CronFaultTests
     private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
 
     [Fact]
-    public async Task Every_step_outlasts_an_outage_and_a_recorded_run_is_a_success()
+    public async Task Every_cron_step_is_retried_after_an_outage_and_a_recorded_run_succeeds()
     {
         var failed = new HashSet<string>();
-        await using var service = new ScriptedService(request => failed.Add(request.Path) ? Outage(request.Path) : StepOf(request.Path) switch
+        await using var service = new ScriptedService(request => failed.Add(request.Path) ? Outage(request.Path) : GetStep(request.Path) switch
         {
             "job" when request.Method == "GET" => Status(_due),
             "job" => Granted,
-            "begin" => new Answer(200, """{"attempt":1}"""),
-            "complete" => new Answer(204),
+            "begin" => new Response(200, """{"attempt":1}"""),
+            "complete" => new Response(204),
             _ => request.Method == "DELETE" ? Problem(410, "lease-gone") : Granted,
         });
 
-        (await RunAsync(service)).ShouldBe(new Redislock.Ended(0, "ran\n", ""));
+        (await RunAsync(service)).ShouldBe(new Redislock.Result(0, "ran\n", ""));
 
-        service.Requests.Count(one => one.Method == "GET" || one.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(7);
+        service.Requests.Count(sent => sent.Method == "GET" || sent.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(7);
 
         // The first acquire request fails with an error that the wait loop doesn't retry.
-        static Answer Outage(string path)
+        static Response Outage(string path)
         {
             if (path == "/v1/locks/job")
-                return new Answer(500);
+                return new Response(500);
 
-            return path.EndsWith("/complete", StringComparison.Ordinal) ? new Answer(404) : Problem(503, "unavailable");
+            return path.EndsWith("/complete", StringComparison.Ordinal) ? new Response(404) : Problem(503, "unavailable");
         }
     }
 
     [Fact]
-    public async Task An_occurrence_that_a_later_one_overtook_in_the_queue_is_a_conflict()
+    public async Task Occurrence_superseded_while_waiting_exits_with_75()
     {
         await using var service = new ScriptedService(request => request switch
         {
             { Number: 1 } => Status(_due),
-            { Method: "GET" } => new Answer(200, $$"""{"now":"{{_due:O}}","lastStarted":"{{_due.AddDays(1):O}}","attempts":1}"""),
-            _ => request.Path.Contains("/begin?", StringComparison.Ordinal) ? new Answer(200, """{"outcome":"superseded"}""") : Granted,
+            { Method: "GET" } => new Response(200, $$"""{"now":"{{_due:O}}","lastStarted":"{{_due.AddDays(1):O}}","attempts":1}"""),
+            _ => request.Path.Contains("/begin?", StringComparison.Ordinal) ? new Response(200, """{"outcome":"superseded"}""") : Granted,
         });
 
-        var ended = await RunAsync(service);
+        var result = await RunAsync(service);
 
-        (ended.ExitCode, ended.Output).ShouldBe((75, ""));
+        (result.ExitCode, result.Output).ShouldBe((75, ""));
     }
 
     [Fact]
@@ -68,27 +68,27 @@ public sealed class CronFaultTests
     [Theory]
     [InlineData(false, "Check the clocks and the time zone.")]
     [InlineData(true, "--cron needs a lock service that supports jobs")]
-    public async Task A_wrong_date_or_an_old_service_is_refused_before_the_lock_is_taken(bool isOld, string said)
+    public async Task Wrong_date_or_outdated_service_is_rejected_before_acquiring_the_lock(bool isOld, string expectedError)
     {
-        await using var service = new ScriptedService(_ => isOld ? new Answer(404) : Status(_due.AddDays(-1)));
+        await using var service = new ScriptedService(_ => isOld ? new Response(404) : Status(_due.AddDays(-1)));
 
-        var ended = await RunAsync(service);
+        var result = await RunAsync(service);
 
-        ended.ExitCode.ShouldBe(64);
-        ended.Error.ShouldContain(said);
+        result.ExitCode.ShouldBe(64);
+        result.Error.ShouldContain(expectedError);
         service.Requests.ShouldHaveSingleItem();
     }
 
-    private static string StepOf(string path) => path.Split('?')[0].Split('/')[^1];
+    private static string GetStep(string path) => path.Split('?')[0].Split('/')[^1];
 
-    private static Answer Status(DateTimeOffset now) => new(200, $$"""{"name":"job","now":"{{now:O}}","attempts":0}""");
+    private static Response Status(DateTimeOffset now) => new(200, $$"""{"name":"job","now":"{{now:O}}","attempts":0}""");
 
-    private async Task<Redislock.Ended> RunAsync(ScriptedService service)
+    private async Task<Redislock.Result> RunAsync(ScriptedService service)
     {
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = service.Address }, "run", "--key", "job", "--ttl", "10m", "--cron",
             $"{_due.Minute} {_due.Hour} * * *",
             "--", "echo", "ran");
-        return await run.EndAsync();
+        return await run.WaitForExitAsync();
     }
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tests.Jobs;
 public sealed class CrontabOracleTests
 {
     [Fact]
-    public void A_start_at_an_occurrence_of_a_walk_over_the_minutes_finds_it_and_the_next_one()
+    public void Crontab_finds_the_same_occurrences_as_the_reference_in_every_time_zone()
     {
         foreach (var walk in MinuteWalk.OfAllZones())
         {
@@ -22,7 +22,7 @@ public sealed class CrontabOracleTests
                     var due = expected[index];
                     if (index % stride != 0 && !IsNearChange(walk, due))
                         continue;
-                    if (crontab.Near(due.AddSeconds(1.5)) is var found && found != new Occurrence(due, expected[index + 1] - due))
+                    if (crontab.GetOccurrence(due.AddSeconds(1.5)) is var found && found != new Occurrence(due, expected[index + 1] - due))
                         Assert.Fail($"{plain.Expression} in {walk.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");
                 }
             }

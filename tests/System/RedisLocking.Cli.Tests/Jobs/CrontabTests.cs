@@ -17,7 +17,7 @@ public sealed class CrontabTests
     [InlineData("*/5 * * * *", "UTC", "2027-01-05 02:07:00", "2027-01-05T02:05:00Z")]
     [InlineData("* * * * *", "UTC", "2027-01-05 02:07:01", "2027-01-05T02:07:00Z")]
     [InlineData("0 2 * * *", "Asia/Kolkata", "2027-01-04 20:30:01", "2027-01-04T20:30:00Z")]
-    public void A_start_that_is_early_or_late_finds_its_occurrence(string expression, string zone, string now, string due) =>
+    public void Early_or_late_start_maps_to_its_occurrence(string expression, string zone, string now, string due) =>
         Near(expression, zone, now).ToString().ShouldBe(due);
 
     [Theory]
@@ -25,28 +25,28 @@ public sealed class CrontabTests
     [InlineData("2027-10-31 00:30:01", "2027-10-31T00:30:00Z")]
     [InlineData("2027-10-31 01:30:01", "2027-10-31T00:30:00Z")]
     [InlineData("2027-10-31 01:45:00", "2027-10-31T00:30:00Z")]
-    public void A_time_that_daylight_saving_skips_or_repeats_is_due_when_cron_starts_it(string now, string due) =>
+    public void Time_skipped_or_repeated_by_daylight_saving_is_due_when_cron_runs_it(string now, string due) =>
         Near("30 2 * * *", "Europe/Berlin", now).ToString().ShouldBe(due);
 
     [Theory]
     [InlineData("2027-01-01 02:00:01", 3)]
     [InlineData("2027-01-04 02:00:01", 7)]
-    public void The_day_of_the_month_or_the_weekday_is_enough_as_in_a_crontab(string now, int daysUntilNext) =>
+    public void Schedule_matches_either_the_day_of_the_month_or_the_weekday(string now, int daysUntilNext) =>
         Near("0 2 1 * MON", "UTC", now).UntilNext.ShouldBe(TimeSpan.FromDays(daysUntilNext));
 
     [Theory]
     [InlineData("2027-01-04 02:00:01")]
     [InlineData("2027-01-06 02:00:01")]
     [InlineData("2027-01-11 02:00:01")]
-    public void A_step_of_days_with_a_weekday_is_due_when_cron_or_Kubernetes_starts_it(string now) =>
+    public void Day_step_with_a_weekday_is_due_when_cron_or_Kubernetes_runs_it(string now) =>
         Near("0 2 */5 * MON", "UTC", now).ToString().ShouldStartWith(now[..10]);
 
     [Theory]
     [InlineData("2027-01-05 01:30:00")]
     [InlineData("2027-01-05 02:30:00")]
-    public void A_start_in_another_time_zone_is_refused(string now) =>
-        Should.Throw<FailedException>(() => Near("0 2 * * *", "UTC", now)).Message.ShouldStartWith("'0 2 * * *' in the time zone UTC is not due");
+    public void Start_far_from_any_occurrence_is_rejected(string now) =>
+        Should.Throw<CommandException>(() => Near("0 2 * * *", "UTC", now)).Message.ShouldStartWith("'0 2 * * *' in the time zone UTC is not due");
 
     private static Occurrence Near(string expression, string zone, string now) =>
-        new Crontab(expression, zone).Near(DateTimeOffset.Parse(now, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
+        new Crontab(expression, zone).GetOccurrence(DateTimeOffset.Parse(now, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
 }

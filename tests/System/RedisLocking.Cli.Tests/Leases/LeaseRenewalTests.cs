@@ -16,87 +16,87 @@ public sealed class LeaseRenewalTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public async Task Every_renewal_begins_the_ttl_anew()
+    public async Task Each_renewal_restarts_the_TTL()
     {
         var store = new ScriptedBackend(_ => Task.FromResult(true));
-        using var over = new CancellationTokenSource();
-        var lost = Hold(store).UntilLostAsync(over.Token);
+        using var stop = new CancellationTokenSource();
+        var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
 
         for (var renewal = 1; renewal <= 5; renewal++)
-            await PassAsync(10, () => store.Renewals == renewal);
+            await AdvanceAsync(10, () => store.Renewals == renewal);
 
         lost.IsCompleted.ShouldBeFalse();
-        await over.CancelAsync();
+        await stop.CancelAsync();
         (await lost.WithPatience()).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_lease_that_has_ended_is_lost_at_once_and_leaves_the_grace()
+    public async Task Failed_renewal_reports_the_loss_immediately_with_the_full_grace_period()
     {
-        var lost = Hold(new ScriptedBackend(_ => Task.FromResult(false))).UntilLostAsync(CancellationToken.None);
+        var lost = CreateRenewal(new ScriptedBackend(_ => Task.FromResult(false))).RenewUntilLostAsync(CancellationToken.None);
 
-        await PassAsync(10, () => lost.IsCompleted);
+        await AdvanceAsync(10, () => lost.IsCompleted);
 
         (await lost).ShouldBe(new LeaseLoss("it was taken away, or its TTL has passed", TimeSpan.FromSeconds(10)));
     }
 
     [Fact]
-    public async Task A_machine_that_slept_past_the_ttl_has_lost_the_lease_when_it_wakes()
+    public async Task Lease_is_lost_when_the_machine_wakes_after_the_TTL()
     {
-        var lost = Hold(new ScriptedBackend(_ => Task.FromResult(true))).UntilLostAsync(CancellationToken.None);
+        var lost = CreateRenewal(new ScriptedBackend(_ => Task.FromResult(true))).RenewUntilLostAsync(CancellationToken.None);
 
         _time.StepWallClock(TimeSpan.FromSeconds(30));
-        await PassAsync(1, () => lost.IsCompleted);
+        await AdvanceAsync(1, () => lost.IsCompleted);
 
         (await lost).ShouldBe(new LeaseLoss("no renewal succeeded", TimeSpan.FromSeconds(-2)));
     }
 
     [Fact]
-    public async Task Failing_renewals_are_tried_again_until_the_warning()
+    public async Task Renewal_is_retried_during_an_outage_until_the_warning_time()
     {
         var store = new ScriptedBackend(_ => throw new LockUnavailableException("job", "Redis is away."));
-        var lost = Hold(store).UntilLostAsync(CancellationToken.None);
+        var lost = CreateRenewal(store).RenewUntilLostAsync(CancellationToken.None);
 
-        await PassAsync(10, () => store.Renewals == 1);
+        await AdvanceAsync(10, () => store.Renewals == 1);
         for (var attempt = 2; attempt <= 9; attempt++)
-            await PassAsync(1, () => store.Renewals == attempt);
+            await AdvanceAsync(1, () => store.Renewals == attempt);
         lost.IsCompleted.ShouldBeFalse();
-        await PassAsync(1, () => lost.IsCompleted);
+        await AdvanceAsync(1, () => lost.IsCompleted);
 
         (await lost).ShouldBe(new LeaseLoss("Redis is away.", TimeSpan.FromSeconds(10)));
     }
 
     [Fact]
-    public async Task A_renewal_that_comes_through_after_failures_saves_the_lease()
+    public async Task Successful_renewal_after_failures_keeps_the_lease()
     {
         var store = new ScriptedBackend(number => number < 3 ? throw new LockUnavailableException("job", "Redis is away.") : Task.FromResult(true));
-        using var over = new CancellationTokenSource();
-        var lost = Hold(store).UntilLostAsync(over.Token);
+        using var stop = new CancellationTokenSource();
+        var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
 
-        await PassAsync(10, () => store.Renewals == 1);
-        await PassAsync(1, () => store.Renewals == 2);
-        await PassAsync(1, () => store.Renewals == 3);
-        await PassAsync(10, () => store.Renewals == 4);
+        await AdvanceAsync(10, () => store.Renewals == 1);
+        await AdvanceAsync(1, () => store.Renewals == 2);
+        await AdvanceAsync(1, () => store.Renewals == 3);
+        await AdvanceAsync(10, () => store.Renewals == 4);
 
         lost.IsCompleted.ShouldBeFalse();
-        await over.CancelAsync();
+        await stop.CancelAsync();
     }
 
     [Fact]
-    public async Task A_renewal_that_hangs_is_not_waited_for_beyond_the_warning()
+    public async Task Pending_renewal_is_abandoned_at_the_warning_time()
     {
         var never = new TaskCompletionSource<bool>();
         var store = new ScriptedBackend(_ => never.Task);
-        var lost = Hold(store).UntilLostAsync(CancellationToken.None);
+        var lost = CreateRenewal(store).RenewUntilLostAsync(CancellationToken.None);
 
-        await PassAsync(10, () => store.Renewals == 1);
-        await PassAsync(9, () => lost.IsCompleted);
+        await AdvanceAsync(10, () => store.Renewals == 1);
+        await AdvanceAsync(9, () => lost.IsCompleted);
 
-        (await lost).ShouldNotBeNull().Left.ShouldBe(TimeSpan.FromSeconds(10));
+        (await lost).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
-    public async Task A_renewal_counts_from_when_it_was_sent_and_not_from_when_it_was_answered()
+    public async Task TTL_is_measured_from_when_the_renewal_was_sent()
     {
         var store = new ScriptedBackend(number =>
         {
@@ -105,28 +105,28 @@ public sealed class LeaseRenewalTests
                 _time.Advance(TimeSpan.FromSeconds(4));
             return Task.FromResult(true);
         });
-        using var over = new CancellationTokenSource();
-        var lost = Hold(store).UntilLostAsync(over.Token);
-        await PassAsync(10, () => store.Renewals == 1);
+        using var stop = new CancellationTokenSource();
+        var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
+        await AdvanceAsync(10, () => store.Renewals == 1);
 
-        await PassAsync(6, () => store.Renewals == 2);
+        await AdvanceAsync(6, () => store.Renewals == 2);
 
         lost.IsCompleted.ShouldBeFalse();
-        await over.CancelAsync();
+        await stop.CancelAsync();
     }
 
     [Fact]
-    public async Task A_process_that_slept_over_the_end_has_no_time_left()
+    public async Task Process_that_was_paused_past_the_TTL_has_no_grace_period()
     {
-        var lease = Hold(new ScriptedBackend(_ => Task.FromResult(true)));
+        var lease = CreateRenewal(new ScriptedBackend(_ => Task.FromResult(true)));
         _time.Advance(TimeSpan.FromSeconds(31));
 
-        (await lease.UntilLostAsync(CancellationToken.None).WithPatience()).ShouldNotBeNull().Left.ShouldBe(TimeSpan.FromSeconds(-2));
+        (await lease.RenewUntilLostAsync(CancellationToken.None).WithPatience()).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(-2));
     }
 
-    private LeaseRenewal Hold(ScriptedBackend store) => new(store, new GrantedLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
+    private LeaseRenewal CreateRenewal(ScriptedBackend store) => new(store, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
 
-    private async Task PassAsync(double seconds, Func<bool> until)
+    private async Task AdvanceAsync(double seconds, Func<bool> until)
     {
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(seconds));

@@ -13,19 +13,19 @@ internal sealed class ScriptedBackend(Func<int, Task<bool>> renew) : ILockBacken
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    public Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<AcquiredLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task<LeaseSeen?> FindAsync(string handle, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public IAsyncEnumerable<LockSeen> ListAsync(string prefix, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public IAsyncEnumerable<LockView> ListAsync(string prefix, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<IReadOnlyList<WaitView>> ListWaitsAsync(string prefix, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public IAsyncEnumerable<EventSeen> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public IAsyncEnumerable<EventView> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task<LockSeen?> FindLockAsync(LockName name, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<LockView?> FindLockAsync(LockName name, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task<LockBroken?> BreakAsync(LockName name, string? leaseId, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<BreakResult?> BreakAsync(LockName name, string? leaseId, CancellationToken cancellationToken) => throw new NotSupportedException();
 }

@@ -5,9 +5,9 @@ namespace RedisLocking.Cli.Tests.Measuring;
 public sealed class MeasurementTests
 {
     [Fact]
-    public void Percentiles_OfAHundred_AreMeasuredValues()
+    public void Percentiles_of_100_samples_are_measured_values()
     {
-        var percentiles = Percentiles.Of([.. Enumerable.Range(1, 100).Reverse().Select(number => TimeSpan.FromSeconds(number))]);
+        var percentiles = Percentiles.From([.. Enumerable.Range(1, 100).Reverse().Select(number => TimeSpan.FromSeconds(number))]);
 
         percentiles.ShouldBe(new Percentiles(100, 50, 99));
     }
@@ -18,5 +18,5 @@ public sealed class MeasurementTests
     [InlineData(0.040, 2)]
     [InlineData(0.500, 30)]
     [InlineData(1000, 3600)]
-    public void ShortestTtlOf_SlowRoundTrip_FitsThirtyOfThem(double roundTrip, double ttl) => Measurement.ShortestTtlOf(roundTrip).ShouldBe(ttl);
+    public void Recommended_TTL_covers_thirty_slow_round_trips(double roundTrip, double ttl) => Measurement.GetMinTtl(roundTrip).ShouldBe(ttl);
 }

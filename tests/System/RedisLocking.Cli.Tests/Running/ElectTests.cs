@@ -6,30 +6,30 @@ namespace RedisLocking.Cli.Tests.Running;
 /// <summary>Tests the <c>elect</c> command, which runs a command only on the leader.</summary>
 public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
-    private static readonly string[] UntilALine = ["--", "sh", "-c", "echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; read -r line; exit 4"];
+    private static readonly string[] BlockingCommand = ["--", "sh", "-c", "echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; read -r line; exit 4"];
 
     [Fact]
-    public async Task The_leaders_command_runs_alone_and_the_next_ones_when_it_has_ended()
+    public async Task Next_candidate_runs_its_command_only_after_the_leader_exits()
     {
-        await using var first = Redislock.Start(redis.Server, ["elect", "--name", "turns", "--value", "first", .. UntilALine]);
-        var token = TokenOf(await first.NextLineAsync(), "turns");
+        await using var first = Redislock.Start(redis.Server, ["elect", "--name", "turns", "--value", "first", .. BlockingCommand]);
+        var token = ParseToken(await first.NextLineAsync(), "turns");
         (await ValueAsync("turns")).ShouldBe("first");
-        await using var second = Redislock.Start(redis.Server, ["elect", "--name", "turns", "--value", "second", .. UntilALine]);
+        await using var second = Redislock.Start(redis.Server, ["elect", "--name", "turns", "--value", "second", .. BlockingCommand]);
         var secondLeads = second.NextLineAsync();
-        await WaitsAsync("turns");
+        await WaitUntilQueuedAsync("turns");
         secondLeads.IsCompleted.ShouldBeFalse();
 
         await first.WriteAsync("end\n");
 
-        TokenOf(await secondLeads, "turns").ShouldBeGreaterThan(token);
-        (await first.EndAsync()).ExitCode.ShouldBe(4);
+        ParseToken(await secondLeads, "turns").ShouldBeGreaterThan(token);
+        (await first.WaitForExitAsync()).ExitCode.ShouldBe(4);
         (await ValueAsync("turns")).ShouldBe("second");
     }
 
     [Fact]
-    public async Task Without_a_value_the_leader_is_this_machine()
+    public async Task Leader_value_defaults_to_the_machine_name()
     {
-        await using var leader = Redislock.Start(redis.Server, ["elect", "--name", "machine", .. UntilALine]);
+        await using var leader = Redislock.Start(redis.Server, ["elect", "--name", "machine", .. BlockingCommand]);
         await leader.NextLineAsync();
 
         (await ValueAsync("machine")).ShouldBe(Environment.MachineName);
@@ -38,15 +38,15 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     }
 
     [Fact]
-    public async Task TERM_is_the_commands_and_the_leader_resigns_when_that_has_ended()
+    public async Task SIGTERM_is_forwarded_and_the_leader_resigns_after_its_command_exits()
     {
         await using var first = Redislock.Start(
             redis.Server, "elect", "--name", "term", "--value", "first",
             "--", "sh", "-c", "trap 'echo ending; read -r line; exit 7' TERM; echo leads; while :; do sleep 0.05; done");
         await first.NextLineAsync();
-        await using var second = Redislock.Start(redis.Server, ["elect", "--name", "term", "--value", "second", .. UntilALine]);
+        await using var second = Redislock.Start(redis.Server, ["elect", "--name", "term", "--value", "second", .. BlockingCommand]);
         var secondLeads = second.NextLineAsync();
-        await WaitsAsync("term");
+        await WaitUntilQueuedAsync("term");
 
         first.Signal(Redislock.Term);
         (await first.NextLineAsync()).ShouldBe("ending");
@@ -54,49 +54,49 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         secondLeads.IsCompleted.ShouldBeFalse();
         await first.WriteAsync("end\n");
 
-        (await first.EndAsync()).ExitCode.ShouldBe(7);
+        (await first.WaitForExitAsync()).ExitCode.ShouldBe(7);
         await secondLeads;
         (await ValueAsync("term")).ShouldBe("second");
     }
 
     [Fact]
-    public async Task Who_loses_the_leadership_ends_its_command_and_is_a_candidate_again()
+    public async Task Leader_that_loses_the_election_stops_its_command_and_campaigns_again()
     {
         await using var leader = Redislock.Start(
             redis.Server, "elect", "--name", "lost", "--value", "v", "--grace", "500ms",
             "--", "sh", "-c", "trap '' TERM; echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; echo $$; while :; do sleep 0.1; done");
-        var token = TokenOf(await leader.NextLineAsync(), "lost");
+        var token = ParseToken(await leader.NextLineAsync(), "lost");
         var command = Pids.Parse(await leader.NextLineAsync());
 
         (await Redislock.RunAsync(redis.Server, "break", "lost", "--yes")).ExitCode.ShouldBe(0);
 
-        TokenOf(await leader.NextLineAsync(), "lost").ShouldBeGreaterThan(token);
+        ParseToken(await leader.NextLineAsync(), "lost").ShouldBeGreaterThan(token);
         Pids.IsAlive(command).ShouldBeFalse();
         Pids.IsAlive(Pids.Parse(await leader.NextLineAsync())).ShouldBeTrue();
         leader.Signal(Redislock.Int);
-        var ended = await leader.EndAsync();
-        ended.ExitCode.ShouldBe(130);
-        ended.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
-        ended.Error.ShouldContain(
+        var result = await leader.WaitForExitAsync();
+        result.ExitCode.ShouldBe(130);
+        result.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
+        result.Error.ShouldContain(
             "the leadership of election 'lost' was lost, and the command was killed because it did not exit in time (137). redislock is a candidate again.");
     }
 
     [Fact]
-    public async Task Once_a_lost_leadership_is_the_end()
+    public async Task Elect_with_once_exits_when_the_leadership_is_lost()
     {
         await using var leader = Redislock.Start(redis.Server, "elect", "--once", "--name", "once", "--", "sh", "-c", "echo leads; exec sleep 300");
         await leader.NextLineAsync();
 
         (await Redislock.RunAsync(redis.Server, "break", "once", "--yes")).ExitCode.ShouldBe(0);
 
-        var ended = await leader.EndAsync();
-        ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("the leadership of election 'once' was lost, and the command exited (143).");
-        ended.Error.ShouldNotContain("candidate");
+        var result = await leader.WaitForExitAsync();
+        result.ExitCode.ShouldBe(76);
+        result.Error.ShouldContain("the leadership of election 'once' was lost, and the command exited (143).");
+        result.Error.ShouldNotContain("candidate");
     }
 
     [Fact]
-    public async Task Who_was_told_to_end_is_no_candidate_again()
+    public async Task Leader_that_received_SIGTERM_does_not_campaign_again()
     {
         await using var leader = Redislock.Start(
             redis.Server, "elect", "--name", "told", "--grace", "500ms",
@@ -108,12 +108,12 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         (await leader.NextLineAsync()).ShouldBe("heard");
         (await Redislock.RunAsync(redis.Server, "break", "told", "--yes")).ExitCode.ShouldBe(0);
 
-        (await leader.EndAsync()).ExitCode.ShouldBe(143);
+        (await leader.WaitForExitAsync()).ExitCode.ShouldBe(143);
         (await redis.Server.CliAsync("EXISTS", "locks:{told}")).Number.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_hangup_has_a_command_read_its_settings_and_ends_nobody()
+    public async Task SIGHUP_is_forwarded_without_stopping_the_election()
     {
         await using var leader = Redislock.Start(
             redis.Server, "elect", "--name", "hup", "--ttl", "3s", "--", "sh", "-c", "trap 'echo settings' HUP; echo leads; while :; do sleep 0.1; done");
@@ -127,30 +127,30 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     }
 
     [Fact]
-    public async Task A_candidate_that_is_told_to_end_leaves_the_queue()
+    public async Task Candidate_leaves_the_queue_on_SIGTERM()
     {
-        await using var leader = Redislock.Start(redis.Server, ["elect", "--name", "leaves", .. UntilALine]);
+        await using var leader = Redislock.Start(redis.Server, ["elect", "--name", "leaves", .. BlockingCommand]);
         await leader.NextLineAsync();
-        await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "leaves", .. UntilALine]);
-        await WaitsAsync("leaves");
+        await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "leaves", .. BlockingCommand]);
+        await WaitUntilQueuedAsync("leaves");
 
         candidate.Signal(Redislock.Term);
 
-        (await candidate.EndAsync()).ExitCode.ShouldBe(143);
+        (await candidate.WaitForExitAsync()).ExitCode.ShouldBe(143);
         (await redis.Server.CliAsync("ZCARD", "locks:{leaves}:queue")).Number.ShouldBe(0);
     }
 
     [Fact]
-    public async Task When_redislock_is_killed_so_is_its_command_and_the_next_one_leads_after_the_ttl()
+    public async Task Killing_the_leader_kills_its_command_and_the_next_candidate_takes_over()
     {
         await using var leader = Redislock.Start(
             redis.Server, "elect", "--name", "killed", "--ttl", "3s", "--", "sh", "-c", "sleep 1; echo leads; echo $$; exec sleep 300");
         await leader.NextLineAsync();
         var command = Pids.Parse(await leader.NextLineAsync());
-        await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "killed", "--value", "second", .. UntilALine]);
-        await WaitsAsync("killed");
+        await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "killed", "--value", "second", .. BlockingCommand]);
+        await WaitUntilQueuedAsync("killed");
 
-        leader.KillAtOnce();
+        leader.KillImmediately();
 
         await candidate.NextLineAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(command), "the command was killed");
@@ -158,33 +158,33 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     }
 
     [Fact]
-    public async Task A_candidate_waits_for_a_redis_that_is_not_there_yet()
+    public async Task Candidate_waits_for_Redis_to_become_available()
     {
         await using var late = await RedisServer.StartAsync();
         await late.KillAsync();
         await using var candidate = Redislock.StartWith(
-            new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. UntilALine]);
+            new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. BlockingCommand]);
         await using var once = Redislock.StartWith(
             new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" },
-            ["elect", "--once", "--name", "late", .. UntilALine]);
-        (await once.EndAsync()).ExitCode.ShouldBe(69);
-        await candidate.SaysAsync("Retrying.");
+            ["elect", "--once", "--name", "late", .. BlockingCommand]);
+        (await once.WaitForExitAsync()).ExitCode.ShouldBe(69);
+        await candidate.WaitForErrorAsync("Retrying.");
 
         await late.RestartAsync();
 
-        TokenOf(await candidate.NextLineAsync(), "late").ShouldBeGreaterThan(0);
+        ParseToken(await candidate.NextLineAsync(), "late").ShouldBeGreaterThan(0);
         await candidate.WriteAsync("end\n");
-        var ended = await candidate.EndAsync();
-        ended.ExitCode.ShouldBe(4);
-        ended.Error.Split('\n').Count(line => line.Contains("Retrying.", StringComparison.Ordinal)).ShouldBe(1);
+        var result = await candidate.WaitForExitAsync();
+        result.ExitCode.ShouldBe(4);
+        result.Error.Split('\n').Count(line => line.Contains("Retrying.", StringComparison.Ordinal)).ShouldBe(1);
     }
 
     [Fact]
-    public async Task With_json_each_leadership_is_told_on_standard_error()
+    public async Task Elect_writes_JSON_events_to_standard_error()
     {
-        var ended = await Redislock.RunAsync(redis.Server, "elect", "--json", "--name", "json", "--", "true");
+        var result = await Redislock.RunAsync(redis.Server, "elect", "--json", "--name", "json", "--", "true");
 
-        var lines = ended.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines = result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         lines.Length.ShouldBe(2);
         lines[0].ShouldStartWith("""{"event":"acquired","name":"json","token":""");
         lines[1].ShouldEndWith("""
@@ -192,7 +192,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
             """);
     }
 
-    private static long TokenOf(string line, string name)
+    private static long ParseToken(string line, string name)
     {
         line.ShouldStartWith($"leads {name} ");
         return long.Parse(line.Split(' ')[2]);
@@ -200,6 +200,6 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
     private async Task<string?> ValueAsync(string name) => (await redis.Server.CliAsync("HGET", $"locks:{{{name}}}:leader", "value")).Text;
 
-    private Task WaitsAsync(string name) =>
+    private Task WaitUntilQueuedAsync(string name) =>
         Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", $"locks:{{{name}}}:queue")).Number == 1, "the candidate waits");
 }

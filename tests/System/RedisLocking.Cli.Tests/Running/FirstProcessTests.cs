@@ -15,31 +15,31 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
     [Theory]
     [InlineData("run", "--key")]
     [InlineData("elect", "--name")]
-    public async Task Orphans_leave_no_zombies(string command, string name)
+    public async Task Redislock_as_PID_1_reaps_orphans(string command, string name)
     {
         await using var first = StartFirst(
             command, name, $"orphans of {command}", "--", "sh", "-c", $"echo $PPID; {LeavesOrphans} read -r line; {CountsZombies} exit 3");
         (await first.NextLineAsync()).ShouldBe("1");
         await first.WriteAsync("count\n");
 
-        var ended = await first.EndAsync();
+        var result = await first.WaitForExitAsync();
 
-        (ended.ExitCode, ended.Output.Trim()[^1..]).ShouldBe((3, "0"));
+        (result.ExitCode, result.Output.Trim()[^1..]).ShouldBe((3, "0"));
     }
 
     [Theory]
     [InlineData("run", "--key")]
     [InlineData("elect", "--name")]
-    public async Task A_signal_reaches_the_command(string command, string name)
+    public async Task Redislock_as_PID_1_forwards_signals(string command, string name)
     {
         await using var first = StartFirst(
             command, name, $"signal to {command}", "--", "sh", "-c", "trap 'echo got TERM; exit 9' TERM; echo $PPID; while :; do sleep 0.05; done");
         (await first.NextLineAsync()).ShouldBe("1");
 
-        Redislock.Signal(Pids.LastChildOf(first.Id), Redislock.Term);
+        Redislock.Signal(Pids.GetLastChild(first.Id), Redislock.Term);
 
         (await first.NextLineAsync()).ShouldBe("got TERM");
-        (await first.EndAsync()).ExitCode.ShouldBe(9);
+        (await first.WaitForExitAsync()).ExitCode.ShouldBe(9);
     }
 
     private Redislock StartFirst(params string[] arguments) => Redislock.StartAsFirst(redis.Server, arguments);

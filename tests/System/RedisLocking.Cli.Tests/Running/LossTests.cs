@@ -10,44 +10,44 @@ public sealed class LossTests
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(6);
 
     // The timeout allows for a busy machine. An idle one needs at most the operation deadline plus one second.
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Killing_Redis_ends_the_command_before_the_ttl_runs_out()
+    public async Task Command_is_stopped_before_the_TTL_expires_when_Redis_is_killed()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "6s", "--", "sh", "-c", "echo $$; exec sleep 300");
         var child = Pids.Parse(await run.NextLineAsync());
 
-        var since = Stopwatch.StartNew();
+        var stopwatch = Stopwatch.StartNew();
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command ended");
 
-        since.Elapsed.ShouldBeLessThan(Ttl);
-        var ended = await run.EndAsync();
-        ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("Stopping the command.");
-        ended.Error.ShouldContain("exited (143)");
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl);
+        var result = await run.WaitForExitAsync();
+        result.ExitCode.ShouldBe(76);
+        result.Error.ShouldContain("Stopping the command.");
+        result.Error.ShouldContain("exited (143)");
     }
 
     [Fact]
-    public async Task A_redis_that_hangs_ends_the_command_before_the_ttl_runs_out()
+    public async Task Command_is_stopped_before_the_TTL_expires_when_Redis_hangs()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "6s", "--timeout", "1m", "--", "sh", "-c", "echo $$; exec sleep 300");
         var child = Pids.Parse(await run.NextLineAsync());
 
-        var since = Stopwatch.StartNew();
+        var stopwatch = Stopwatch.StartNew();
         redis.Pause();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command ended");
 
-        since.Elapsed.ShouldBeLessThan(Ttl);
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl);
         redis.Resume();
-        (await run.EndAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
     }
 
     [Fact]
-    public async Task A_command_that_ignores_TERM_is_killed_with_all_that_it_started_before_the_ttl_runs_out()
+    public async Task Command_that_ignores_SIGTERM_is_killed_with_its_children_before_the_TTL_expires()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(
@@ -56,18 +56,18 @@ public sealed class LossTests
         var grandchild = Pids.Parse(await run.NextLineAsync());
         var child = Pids.Parse(await run.NextLineAsync());
 
-        var since = Stopwatch.StartNew();
+        var stopwatch = Stopwatch.StartNew();
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child) && !Pids.IsAlive(grandchild), "the command and its child ended");
 
-        since.Elapsed.ShouldBeLessThan(Ttl);
-        var ended = await run.EndAsync();
-        ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("killed because it did not exit in time (137)");
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl);
+        var result = await run.WaitForExitAsync();
+        result.ExitCode.ShouldBe(76);
+        result.Error.ShouldContain("killed because it did not exit in time (137)");
     }
 
     [Fact]
-    public async Task What_a_command_leaves_behind_is_ended_too()
+    public async Task Background_processes_are_killed_when_the_lease_is_lost()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(
@@ -76,12 +76,12 @@ public sealed class LossTests
 
         await redis.KillAsync();
 
-        (await run.EndAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
         Pids.IsAlive(left).ShouldBeFalse();
     }
 
     [Fact]
-    public async Task A_short_outage_is_outlived()
+    public async Task Command_survives_a_short_Redis_outage()
     {
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true });
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "12s", "--", "sh", "-c", "echo held; read -r line; exit 8");
@@ -91,11 +91,11 @@ public sealed class LossTests
         await Task.Delay(TimeSpan.FromSeconds(5));      // Wait past the renewal, which is due after a third of the TTL.
         await run.WriteAsync("end\n");
 
-        (await run.EndAsync()).ExitCode.ShouldBe(8);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(8);
     }
 
     [Fact]
-    public async Task A_lock_that_was_taken_away_ends_the_command_at_its_next_renewal()
+    public async Task Command_is_stopped_at_the_next_renewal_after_its_lock_is_deleted()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "3s", "--", "sh", "-c", "echo held; exec sleep 300");
@@ -103,13 +103,13 @@ public sealed class LossTests
 
         await redis.CliAsync("DEL", "locks:{job}");
 
-        var ended = await run.EndAsync();
-        ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("it was taken away, or its TTL has passed");
+        var result = await run.WaitForExitAsync();
+        result.ExitCode.ShouldBe(76);
+        result.Error.ShouldContain("it was taken away, or its TTL has passed");
     }
 
     [Fact]
-    public async Task A_command_that_ends_after_its_lock_was_taken_away_has_not_succeeded()
+    public async Task Command_that_exits_after_its_lock_was_deleted_results_in_76()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "1h", "--", "sh", "-c", "echo held; read -r line");
@@ -118,13 +118,13 @@ public sealed class LossTests
 
         await run.WriteAsync("end\n");
 
-        var ended = await run.EndAsync();
-        ended.ExitCode.ShouldBe(76);
-        ended.Error.ShouldContain("was lost before the command exited with 0");
+        var result = await run.WaitForExitAsync();
+        result.ExitCode.ShouldBe(76);
+        result.Error.ShouldContain("was lost before the command exited with 0");
     }
 
     [Fact]
-    public async Task A_redis_that_is_away_when_the_command_ends_changes_nothing_about_it()
+    public async Task Exit_code_is_preserved_when_Redis_is_unavailable_for_the_release()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--timeout", "15s", "--", "sh", "-c", "echo held; read -r line; exit 6");
@@ -133,14 +133,14 @@ public sealed class LossTests
 
         await run.WriteAsync("end\n");
 
-        var ended = await run.EndAsync(Limit);
-        ended.ExitCode.ShouldBe(6);
-        ended.Error.ShouldContain("The lock is free after its TTL at the latest");
+        var result = await run.WaitForExitAsync(ExitTimeout);
+        result.ExitCode.ShouldBe(6);
+        result.Error.ShouldContain("The lock is free after its TTL at the latest");
     }
 
     // It's unknown whether the release ran, so the library retries it in the background. The tool doesn't wait another deadline for that.
     [Fact]
-    public async Task A_redis_that_goes_away_before_it_answers_the_release_keeps_nobody_waiting()
+    public async Task Run_exits_promptly_when_the_connection_drops_during_the_release()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(redis.Port);
@@ -153,8 +153,8 @@ public sealed class LossTests
         await run.WriteAsync("end\n");
 
         await cut.WithPatience();
-        var ended = await run.EndAsync(Limit);
-        ended.ExitCode.ShouldBe(6);
-        ended.Error.ShouldContain("The lock is free after its TTL at the latest");
+        var result = await run.WaitForExitAsync(ExitTimeout);
+        result.ExitCode.ShouldBe(6);
+        result.Error.ShouldContain("The lock is free after its TTL at the latest");
     }
 }

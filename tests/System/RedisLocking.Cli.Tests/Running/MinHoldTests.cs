@@ -8,7 +8,7 @@ public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture ser
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_lock_stays_taken_after_a_short_command_and_after_a_release(bool overService)
+    public async Task Minimum_hold_applies_after_a_short_command_and_after_a_release(bool overService)
     {
         (await RunAsync("run", "--key", "short", "--min-hold", "10m", "--", "true")).ExitCode.ShouldBe(0);
         (await RunAsync("run", "--key", "short", "--", "true")).ExitCode.ShouldBe(75);
@@ -22,20 +22,20 @@ public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture ser
         (await RunAsync("run", "--key", "waited", "--wait", "50s", "--min-hold", "10m", "--", "true")).ExitCode.ShouldBe(0);
         (await RunAsync("acquire", "--key", "waited")).ExitCode.ShouldBe(75);
 
-        Task<Redislock.Ended> RunAsync(params string[] arguments) =>
+        Task<Redislock.Result> RunAsync(params string[] arguments) =>
             overService ? service.Server.RunAsync(arguments) : Redislock.RunAsync(redis.Server, arguments);
     }
 
     [Fact]
-    public async Task A_service_that_does_not_know_it_is_an_error()
+    public async Task Min_hold_fails_with_a_service_that_does_not_support_it()
     {
         await using var old = new ScriptedService(
             _ => ScriptedService.Problem(400, "bad-request", "The body must be an object with ttl, wait, owner, mode or permits."));
         await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = old.Address }, "run", "--key", "job", "--min-hold", "1m", "--", "echo", "ran");
 
-        var ended = await run.EndAsync();
+        var result = await run.WaitForExitAsync();
 
-        (ended.ExitCode, ended.Output).ShouldBe((64, ""));
-        ended.Error.ShouldContain("--min-hold needs a newer lock service");
+        (result.ExitCode, result.Output).ShouldBe((64, ""));
+        result.Error.ShouldContain("--min-hold needs a newer lock service");
     }
 }

@@ -8,7 +8,7 @@ public sealed class PasswordFileTests : IDisposable
     private readonly string _file = Path.GetTempFileName();
 
     [Fact]
-    public async Task The_password_may_change_while_run_holds_a_lock()
+    public async Task Password_file_can_change_while_run_holds_a_lock()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.CliAsync("ACL", "SETUSER", "job", "on", ">first", "allkeys", "allchannels", "allcommands");
@@ -25,12 +25,12 @@ public sealed class PasswordFileTests : IDisposable
         await Eventually.BecomesTrueAsync(async () => left < (left = await LeftAsync(redis)), "the lease was renewed with the new password");
         await run.WriteAsync("done\n");
 
-        (await run.EndAsync()).ShouldBe(new Redislock.Ended(0, "held\n", ""));
+        (await run.WaitForExitAsync()).ShouldBe(new Redislock.Result(0, "held\n", ""));
         (await redis.CliAsync("EXISTS", "locks:{job}")).Number.ShouldBe(0);
     }
 
     [Fact]
-    public async Task All_clients_of_doctor_log_in_with_the_file()
+    public async Task Doctor_uses_the_password_file_for_all_connections()
     {
         await using var redis = await RedisWithSentinels.StartAsync(password: "right", sentinelsToo: true);
         await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15)); // doctor warns about a longer time.
@@ -39,10 +39,10 @@ public sealed class PasswordFileTests : IDisposable
         await using var doctor = Redislock.Start(
             redis.SentinelConnectionString.Replace("=right", "=old", StringComparison.Ordinal), "doctor", "--password-file", _file);
 
-        var ended = await doctor.EndAsync();
-        ended.ExitCode.ShouldBe(0, ended.Output + ended.Error);
+        var result = await doctor.WaitForExitAsync();
+        result.ExitCode.ShouldBe(0, result.Output + result.Error);
         foreach (var check in (string[])["servers", "sentinels", "mutex", "values", "cleanup"])
-            ended.Output.ShouldContain($"ok\t{check}\t");
+            result.Output.ShouldContain($"ok\t{check}\t");
     }
 
     public void Dispose() => File.Delete(_file);

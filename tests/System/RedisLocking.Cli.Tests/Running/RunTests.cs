@@ -7,15 +7,15 @@ namespace RedisLocking.Cli.Tests.Running;
 public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
-    public async Task Two_shells_with_one_key_run_one_after_the_other()
+    public async Task Two_runs_with_the_same_key_execute_sequentially()
     {
         using var journal = new Journal();
         await using var one = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("one")]);
         await using var other = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("other")]);
 
-        (await one.EndAsync()).ExitCode.ShouldBe(0);
-        (await other.EndAsync()).ExitCode.ShouldBe(0);
-        journal.ShouldBeOneAfterTheOther(2);
+        (await one.WaitForExitAsync()).ExitCode.ShouldBe(0);
+        (await other.WaitForExitAsync()).ExitCode.ShouldBe(0);
+        journal.ShouldBeSequential(2);
     }
 
     [Fact]
@@ -26,13 +26,13 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
             FOLDER=$(printf 'd\351') "$@" run --key bytes -- sh -c 'printf %s "$0$1$2$FOLDER" | od -An -tx1' "$(printf 'a\351')" "$(printf 'a\350')" ü
             """;
 
-        var ended = await Redislock.RunAsync(redis.Server, ["run", "--key", "around-bytes", "--", "sh", "-c", Script, "sh", .. Redislock.Command]);
+        var result = await Redislock.RunAsync(redis.Server, ["run", "--key", "around-bytes", "--", "sh", "-c", Script, "sh", .. Redislock.Command]);
 
-        ended.Output.Trim().ShouldBe("61 e9 61 e8 c3 bc 64 e9");
+        result.Output.Trim().ShouldBe("61 e9 61 e8 c3 bc 64 e9");
     }
 
     [Fact]
-    public async Task Who_does_not_wait_ends_at_once_with_the_conflict_code()
+    public async Task Run_without_a_wait_exits_with_75_when_the_lock_is_held()
     {
         await using var holder = Redislock.Start(redis.Server, "run", "--key", "busy", "--", "sh", "-c", "echo held; read -r line");
         await holder.NextLineAsync();
@@ -43,11 +43,11 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
         second.Output.ShouldBeEmpty();
         second.Error.ShouldBe("redislock: lock 'busy' is held by another caller.\n");
         await holder.WriteAsync("end\n");
-        (await holder.EndAsync()).ExitCode.ShouldBe(0);
+        (await holder.WaitForExitAsync()).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_wait_that_runs_out_is_a_conflict_and_says_how_long_it_was()
+    public async Task Wait_timeout_exits_with_75_and_reports_the_duration()
     {
         await using var holder = Redislock.Start(redis.Server, "run", "--key", "long", "--", "sh", "-c", "echo held; read -r line");
         await holder.NextLineAsync();
@@ -62,11 +62,11 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     [InlineData("exit 3", 3)]
     [InlineData("exit 0", 0)]
     [InlineData("kill -KILL $$", 137)]
-    public async Task The_commands_exit_code_is_redislocks(string script, int code) =>
+    public async Task Run_returns_the_exit_code_of_the_command(string script, int code) =>
         (await Redislock.RunAsync(redis.Server, "run", "--key", $"code {code}", "--", "sh", "-c", script)).ExitCode.ShouldBe(code);
 
     [Fact]
-    public async Task The_command_has_the_token_the_key_and_its_arguments_as_they_were_typed()
+    public async Task Command_receives_the_token_the_key_and_its_unchanged_arguments()
     {
         string[] run =
         [
@@ -83,29 +83,29 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     }
 
     [Fact]
-    public async Task The_commands_streams_are_redislocks()
+    public async Task Command_inherits_the_standard_streams()
     {
         await using var run = Redislock.Start(redis.Server, "run", "--key", "streams", "--", "sh", "-c", "cat; echo wrong >&2");
         await run.WriteAsync("through\n");
         run.CloseInput();
 
-        var ended = await run.EndAsync();
+        var result = await run.WaitForExitAsync();
 
-        ended.Output.ShouldBe("through\n");
-        ended.Error.ShouldBe("wrong\n");
+        result.Output.ShouldBe("through\n");
+        result.Error.ShouldBe("wrong\n");
     }
 
     [Fact]
-    public async Task A_reader_of_a_pipe_that_closes_early_ends_its_writer()
+    public async Task Command_receives_SIGPIPE_when_its_reader_closes_the_pipe()
     {
         // .NET ignores SIGPIPE, and the command must not inherit that.
-        var ended = await Redislock.RunAsync(redis.Server, "run", "--key", "pipe", "--", "bash", "-c", "yes | head -n 1; echo ${PIPESTATUS[0]}");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--key", "pipe", "--", "bash", "-c", "yes | head -n 1; echo ${PIPESTATUS[0]}");
 
-        ended.Output.ShouldBe("y\n141\n");
+        result.Output.ShouldBe("y\n141\n");
     }
 
     [Fact]
-    public async Task Readers_run_together_and_a_writer_alone()
+    public async Task Readers_run_concurrently_and_exclude_a_writer()
     {
         await using var reader = Redislock.Start(redis.Server, "run", "--key", "book", "--mode", "read", "--", "sh", "-c", "echo held; read -r line");
         await reader.NextLineAsync();
@@ -115,7 +115,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     }
 
     [Fact]
-    public async Task As_many_run_at_a_time_as_there_are_permits()
+    public async Task Permits_limit_the_number_of_concurrent_runs()
     {
         string[] hold = ["run", "--key", "slots", "--permits", "2", "--", "sh", "-c", "echo held; read -r line"];
         await using var one = Redislock.Start(redis.Server, hold);
@@ -127,12 +127,12 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     }
 
     [Fact]
-    public async Task With_json_what_happens_is_told_on_standard_error()
+    public async Task Run_writes_JSON_events_to_standard_error()
     {
-        var ended = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "told", "--", "sh", "-c", "exit 4");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "told", "--", "sh", "-c", "exit 4");
 
-        ended.Output.ShouldBeEmpty();
-        var lines = ended.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        result.Output.ShouldBeEmpty();
+        var lines = result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         lines.Length.ShouldBe(2);
         lines[0].ShouldStartWith("""{"event":"acquired","name":"told","token":""");
         lines[1].ShouldEndWith("""
@@ -141,7 +141,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     }
 
     [Fact]
-    public async Task A_lock_with_another_prefix_is_another_lock()
+    public async Task Locks_with_different_prefixes_are_independent()
     {
         await using var holder = Redislock.Start(redis.Server, "run", "--key", "mine", "--", "sh", "-c", "echo held; read -r line");
         await holder.NextLineAsync();
@@ -150,7 +150,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     }
 
     [Fact]
-    public async Task A_script_without_a_first_line_is_the_shells()
+    public async Task Script_without_a_shebang_runs_in_the_shell()
     {
         var script = Path.GetTempFileName();
         try

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tests.Running;
 public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     // A script that ignores termination signals.
-    private const string Stubborn = "trap '' INT TERM HUP QUIT; echo $$; while :; do sleep 0.1; done";
+    private const string IgnoresSignals = "trap '' INT TERM HUP QUIT; echo $$; while :; do sleep 0.1; done";
 
     [Theory]
     [InlineData(Redislock.Hup, "HUP")]
@@ -16,7 +16,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     [InlineData(Redislock.Term, "TERM")]
     [InlineData(Redislock.Usr1, "USR1")]
     [InlineData(Redislock.Usr2, "USR2")]
-    public async Task A_signal_reaches_the_command(int signal, string name)
+    public async Task Signal_is_forwarded_to_the_command(int signal, string name)
     {
         await using var run = Redislock.Start(
             redis.Server, "run", "--key", $"signal {name}",
@@ -26,37 +26,37 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         run.Signal(signal);
 
         (await run.NextLineAsync()).ShouldBe($"got {name}");
-        (await run.EndAsync()).ExitCode.ShouldBe(9);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(9);
     }
 
     [Fact]
-    public async Task A_signal_reaches_what_the_command_started()
+    public async Task Signal_is_forwarded_to_the_children_of_the_command()
     {
         await using var run = Redislock.Start(redis.Server, "run", "--key", "family", "--", "sh", "-c", "sleep 300 & echo $!; wait");
         var grandchild = Pids.Parse(await run.NextLineAsync());
 
         run.Signal(Redislock.Term);
 
-        (await run.EndAsync()).ExitCode.ShouldBe(143);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(143);
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(grandchild), "the command's child ended");
     }
 
     [Fact]
-    public async Task A_command_that_a_signal_ends_ends_redislock_with_its_number()
+    public async Task Command_terminated_by_a_signal_results_in_128_plus_the_signal_number()
     {
         await using var run = Redislock.Start(redis.Server, "run", "--key", "ended by it", "--", "sh", "-c", "echo ready; exec sleep 300");
         await run.NextLineAsync();
 
         run.Signal(Redislock.Int);
 
-        (await run.EndAsync()).ExitCode.ShouldBe(130);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(130);
         (await Redislock.RunAsync(redis.Server, "run", "--key", "ended by it", "--", "true")).ExitCode.ShouldBe(0);
     }
 
     [Fact]
     public async Task The_second_interrupt_kills_a_command_that_ignores_the_first()
     {
-        await using var run = Redislock.Start(redis.Server, "run", "--key", "stubborn", "--", "sh", "-c", Stubborn);
+        await using var run = Redislock.Start(redis.Server, "run", "--key", "stubborn", "--", "sh", "-c", IgnoresSignals);
         var child = Pids.Parse(await run.NextLineAsync());
 
         run.Signal(Redislock.Int);
@@ -64,11 +64,11 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         Pids.IsAlive(child).ShouldBeTrue();
         run.Signal(Redislock.Int);
 
-        (await run.EndAsync()).ExitCode.ShouldBe(137);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(137);
     }
 
     [Fact]
-    public async Task Who_waits_leaves_the_queue_when_it_is_told_to_end()
+    public async Task Waiting_run_leaves_the_queue_on_SIGTERM()
     {
         await using var holder = Redislock.Start(redis.Server, "run", "--key", "queue", "--", "sh", "-c", "echo held; read -r line");
         await holder.NextLineAsync();
@@ -77,12 +77,12 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
 
         waiter.Signal(Redislock.Term);
 
-        (await waiter.EndAsync()).ExitCode.ShouldBe(143);
+        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(143);
         (await redis.Server.CliAsync("ZCARD", "locks:{queue}:queue")).Number.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_signal_that_was_ignored_from_the_start_stays_ignored()
+    public async Task Signal_that_was_ignored_at_startup_stays_ignored()
     {
         // Ignore SIGHUP, as nohup does.
         await using var run = Redislock.StartWith(
@@ -96,6 +96,6 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         Redislock.Signal(inside, Redislock.Hup);
         await run.WriteAsync("go on\n");
 
-        (await run.EndAsync()).ExitCode.ShouldBe(5);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(5);
     }
 }

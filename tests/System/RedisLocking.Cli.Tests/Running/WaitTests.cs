@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tests.Running;
 public sealed class WaitTests
 {
     [Fact]
-    public async Task Who_waits_outlasts_a_restart_of_Redis()
+    public async Task Waiting_run_survives_a_Redis_restart()
     {
         await using var redis = await RedisServer.StartAsync();
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
@@ -21,11 +21,11 @@ public sealed class WaitTests
         await redis.RestartAsync();
 
         (await run.NextLineAsync()).ShouldBe("ran");
-        (await run.EndAsync()).ExitCode.ShouldBe(0);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_wait_that_ends_in_an_outage_is_no_conflict()
+    public async Task Wait_that_times_out_during_an_outage_exits_with_69()
     {
         await using var redis = await RedisServer.StartAsync();
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
@@ -35,18 +35,18 @@ public sealed class WaitTests
 
         await redis.KillAsync();
 
-        (await run.EndAsync()).ExitCode.ShouldBe(69);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(69);
     }
 
     [Fact]
-    public async Task A_Redis_that_was_never_there_is_told_at_once_however_long_one_would_wait()
+    public async Task Initial_connection_failure_is_reported_even_with_an_infinite_wait()
     {
         var redis = await RedisServer.StartAsync();
         await redis.DisposeAsync();
 
-        var ended = await Redislock.RunAsync(redis, "run", "--key", "job", "--wait", "forever", "--timeout", "1s", "--", "true");
+        var result = await Redislock.RunAsync(redis, "run", "--key", "job", "--wait", "forever", "--timeout", "1s", "--", "true");
 
-        ended.ExitCode.ShouldBe(69);
-        ended.Error.ShouldContain("it is unknown whether it is free");
+        result.ExitCode.ShouldBe(69);
+        result.Error.ShouldContain("it is unknown whether it is free");
     }
 }

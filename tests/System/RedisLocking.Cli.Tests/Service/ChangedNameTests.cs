@@ -22,16 +22,16 @@ public sealed class ChangedNameTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task No_command_touches_the_other_lock(string command, string name, bool hasJobs)
+    public async Task Commands_do_not_affect_the_lock_with_the_rewritten_name(string command, string name, bool hasJobs)
     {
         await using var service = new ScriptedService(request => request.Path switch
         {
-            _ when request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) && hasJobs => new Answer(200, """{"name":"b"}"""),
-            _ when request.Path.EndsWith("service", StringComparison.Ordinal) => new Answer(200, """{"version":"0.1.0"}"""),
+            _ when request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) && hasJobs => new Response(200, """{"name":"b"}"""),
+            _ when request.Path.EndsWith("service", StringComparison.Ordinal) => new Response(200, """{"version":"0.1.0"}"""),
             _ => Problem(404, "not-found"),
         });
 
-        var failure = await Should.ThrowAsync<FailedException>(() => RunAsync(service, command, name));
+        var failure = await Should.ThrowAsync<CommandException>(() => RunAsync(service, command, name));
 
         (failure.ExitCode, failure.Message.Contains("a proxy changes the path", StringComparison.Ordinal)).ShouldBe((64, true));
         service.Requests.Count.ShouldBe(hasJobs ? 1 : 2);
@@ -41,30 +41,30 @@ public sealed class ChangedNameTests
     [Theory]
     [InlineData("acquire")]
     [InlineData("campaign")]
-    public async Task A_grant_with_another_name_is_released(string command)
+    public async Task Lease_acquired_under_a_rewritten_name_is_released(string command)
     {
-        await using var service = new ScriptedService(request => request.Method == "DELETE" ? new Answer(204) : Granted);
+        await using var service = new ScriptedService(request => request.Method == "DELETE" ? new Response(204) : Granted);
 
-        var failure = await Should.ThrowAsync<FailedException>(() => RunAsync(service, command, "Job"));
+        var failure = await Should.ThrowAsync<CommandException>(() => RunAsync(service, command, "Job"));
 
         failure.Message.ShouldContain("received the name 'job' instead of 'Job'");
         service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
     }
 
     [Fact]
-    public async Task The_list_of_all_locks_is_not_taken_for_a_free_lock()
+    public async Task Lock_list_response_is_not_interpreted_as_a_free_lock()
     {
         await using var service = new ScriptedService(
-            request => new Answer(200, request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) ? """{"name":"/"}""" : """{"locks":[]}"""));
+            request => new Response(200, request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) ? """{"name":"/"}""" : """{"locks":[]}"""));
 
-        (await Should.ThrowAsync<FailedException>(() => RunAsync(service, "status", "/"))).Message.ShouldContain("received the name '' instead of '/'");
+        (await Should.ThrowAsync<CommandException>(() => RunAsync(service, "status", "/"))).Message.ShouldContain("received the name '' instead of '/'");
     }
 
     [Fact]
-    public async Task Without_such_a_proxy_a_service_without_jobs_takes_any_name()
+    public async Task Service_without_jobs_accepts_any_name_when_no_proxy_rewrites_it()
     {
-        var granted = Granted with { Body = Granted.Body.Replace("job", "a//b", StringComparison.Ordinal) };
-        await using var service = new ScriptedService(request => request.Method == "GET" ? Problem(404, "not-found") : granted);
+        var acquired = Granted with { Body = Granted.Body.Replace("job", "a//b", StringComparison.Ordinal) };
+        await using var service = new ScriptedService(request => request.Method == "GET" ? Problem(404, "not-found") : acquired);
 
         await RunAsync(service, "acquire", "a//b");
 

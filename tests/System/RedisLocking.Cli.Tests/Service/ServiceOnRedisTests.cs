@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tests.Service;
 public sealed class ServiceOnRedisTests
 {
     [Fact]
-    public async Task A_lock_that_is_held_by_way_of_the_service_is_held_in_redis()
+    public async Task Lock_held_through_the_service_blocks_a_direct_Redis_client()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}");
@@ -16,12 +16,12 @@ public sealed class ServiceOnRedisTests
 
         (await Redislock.RunAsync(redis, "run", "--key", "both", "--", "true")).ExitCode.ShouldBe(75);
         await run.WriteAsync("end\n");
-        (await run.EndAsync()).ExitCode.ShouldBe(0);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(0);
         (await Redislock.RunAsync(redis, "run", "--key", "both", "--", "true")).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_service_whose_redis_is_gone_is_unavailable_and_no_conflict()
+    public async Task Run_exits_with_69_when_the_service_has_lost_Redis()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}");
@@ -31,7 +31,7 @@ public sealed class ServiceOnRedisTests
     }
 
     [Fact]
-    public async Task A_waiter_and_a_candidate_outlast_a_deployment_and_a_restart_of_redis()
+    public async Task Waiter_and_candidate_survive_a_deployment_and_a_Redis_restart()
     {
         await using var redis = await RedisServer.StartAsync();
         var address = $"http://127.0.0.1:{LoopbackPort.Pick()}";
@@ -50,7 +50,7 @@ public sealed class ServiceOnRedisTests
         await redis.KillAsync();
         await redis.RestartAsync();
 
-        ((await waiter.EndAsync()).Output, (await candidate.EndAsync()).Output).ShouldBe(("ran\n", "led\n"));
+        ((await waiter.WaitForExitAsync()).Output, (await candidate.WaitForExitAsync()).Output).ShouldBe(("ran\n", "led\n"));
 
         Task BothWaitAsync() => Eventually.BecomesTrueAsync(
             async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0,

@@ -17,15 +17,15 @@ public sealed class ServiceTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _service.DisposeAsync();
 
     [Fact]
-    public async Task Two_runs_with_one_key_run_one_after_the_other_and_who_does_not_wait_has_a_conflict()
+    public async Task Runs_through_the_service_are_sequential_and_conflict_without_a_wait()
     {
         using var journal = new Journal();
         await using var holder = _service.Start("run", "--key", "a/b ü?", "--wait", "50s", "--", "sh", "-c", "echo $REDISLOCK_TOKEN; read -r line");
         long.Parse(await holder.NextLineAsync()).ShouldBeGreaterThan(0);
 
-        var refused = await _service.RunAsync("run", "--key", "a/b ü?", "--", "true");
-        refused.ExitCode.ShouldBe(75);
-        refused.Error.ShouldBe("redislock: lock 'a/b ü?' is held by another caller.\n");
+        var rejected = await _service.RunAsync("run", "--key", "a/b ü?", "--", "true");
+        rejected.ExitCode.ShouldBe(75);
+        rejected.Error.ShouldBe("redislock: lock 'a/b ü?' is held by another caller.\n");
         await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.Command("waiter", "0")]);
         await Eventually.BecomesTrueAsync(
             async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal),
@@ -34,13 +34,13 @@ public sealed class ServiceTests : IAsyncLifetime
         journal.Lines.ShouldBeEmpty();
         await holder.WriteAsync("end\n");
 
-        (await holder.EndAsync()).ExitCode.ShouldBe(0);
-        (await waiter.EndAsync()).ExitCode.ShouldBe(0);
-        journal.ShouldBeOneAfterTheOther(1);
+        (await holder.WaitForExitAsync()).ExitCode.ShouldBe(0);
+        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(0);
+        journal.ShouldBeSequential(1);
     }
 
     [Fact]
-    public async Task A_lease_is_acquired_renewed_released_and_then_gone()
+    public async Task Lease_can_be_acquired_renewed_and_released_through_the_service()
     {
         var acquired = JsonDocument.Parse((await _service.RunAsync("acquire", "--key", "script", "--ttl", "10m", "--json")).Output).RootElement;
         var handle = acquired.GetProperty("lease").GetString()!;
@@ -55,7 +55,7 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Readers_writers_and_permits_are_the_services_too()
+    public async Task Read_write_locks_and_semaphores_work_through_the_service()
     {
         (await _service.RunAsync("acquire", "--key", "book", "--mode", "read")).ExitCode.ShouldBe(0);
         (await _service.RunAsync("acquire", "--key", "book", "--mode", "read")).ExitCode.ShouldBe(0);
@@ -65,31 +65,31 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_name_that_is_held_as_another_kind_is_a_mistake_and_no_outage()
+    public async Task Lock_held_as_a_different_kind_exits_with_64()
     {
         await _service.RunAsync("acquire", "--key", "report");
 
-        var refused = await _service.RunAsync("run", "--key", "report", "--mode", "read", "--", "true");
+        var rejected = await _service.RunAsync("run", "--key", "report", "--mode", "read", "--", "true");
 
-        refused.ExitCode.ShouldBe(64);
-        refused.Error.ShouldBe("redislock: Lock 'report' is held as a mutex and was asked for as a readers-writer lock: a name stands for one kind of lock.\n");
+        rejected.ExitCode.ShouldBe(64);
+        rejected.Error.ShouldBe("redislock: Lock 'report' is held as a mutex and was asked for as a readers-writer lock: a name stands for one kind of lock.\n");
     }
 
     [Fact]
-    public async Task A_proxy_that_sends_each_request_twice_makes_no_successful_job_a_lost_one()
+    public async Task Run_succeeds_behind_a_proxy_that_duplicates_requests()
     {
         await using var proxy = new RepeatingProxy(_service.Address);
 
         await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = proxy.Address }, "run", "--key", "job", "--", "echo", "done");
-        var ended = await run.EndAsync();
+        var result = await run.WaitForExitAsync();
 
-        (ended.ExitCode, ended.Output, ended.Error).ShouldBe((0, "done\n", ""));
+        (result.ExitCode, result.Output, result.Error).ShouldBe((0, "done\n", ""));
         proxy.Repeated.ShouldContain("DELETE");
         (await _service.RunAsync("run", "--key", "job", "--", "true")).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_list_is_in_the_same_words_as_over_redis()
+    public async Task List_through_the_service_has_the_same_format_as_with_Redis()
     {
         await _service.RunAsync("acquire", "--key", "listed", "--owner", "job 7", "--ttl", "10m");
 
@@ -97,19 +97,19 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lock_that_is_broken_ends_the_run_that_held_it()
+    public async Task Break_through_the_service_stops_the_run_that_held_the_lock()
     {
         await using var run = _service.Start("run", "--key", "broken", "--ttl", "3s", "--owner", "slow", "--", "sh", "-c", "echo held; exec sleep 300");
         await run.NextLineAsync();
 
         (await _service.RunAsync("break", "broken", "--yes")).Output.ShouldStartWith("broken: force-released from slow;");
 
-        (await run.EndAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
         (await _service.RunAsync("break", "broken", "--yes")).ExitCode.ShouldBe(1);
     }
 
     [Fact]
-    public async Task Who_leads_by_way_of_the_service_runs_alone_and_one_that_is_broken_is_a_candidate_again()
+    public async Task Leader_elected_through_the_service_is_exclusive_and_campaigns_again_after_a_break()
     {
         string[] command = ["--", "sh", "-c", "echo $REDISLOCK_TOKEN; read -r line"];
         await using var first = _service.Start(["elect", "--name", "a/b ü?", "--value", "ü", "--ttl", "3s", "--grace", "1s", .. command]);
@@ -128,12 +128,12 @@ public sealed class ServiceTests : IAsyncLifetime
         secondLeads.IsCompleted.ShouldBeFalse();
         first.Signal(Redislock.Term);
 
-        (await first.EndAsync()).ExitCode.ShouldBe(143);
+        (await first.WaitForExitAsync()).ExitCode.ShouldBe(143);
         await secondLeads;
     }
 
     [Fact]
-    public async Task A_watch_tells_the_services_own_events()
+    public async Task Watch_prints_the_events_of_the_service()
     {
         await using var watch = _service.Start("watch", "watched", "--json");
         var line = watch.NextLineAsync();
@@ -145,38 +145,38 @@ public sealed class ServiceTests : IAsyncLifetime
 
         JsonDocument.Parse(await line).RootElement.GetProperty("type").GetString().ShouldBe("granted");
         watch.Signal(Redislock.Term);
-        (await watch.EndAsync()).ExitCode.ShouldBe(143);
+        (await watch.WaitForExitAsync()).ExitCode.ShouldBe(143);
     }
 
     [Fact]
-    public async Task A_service_that_is_killed_ends_the_command_before_the_ttl_runs_out()
+    public async Task Command_is_stopped_before_the_TTL_expires_when_the_service_is_killed()
     {
         await using var service = await LockServer.StartAsync();
         await using var run = service.Start("run", "--key", "job", "--ttl", "6s", "--", "sh", "-c", "echo $$; exec sleep 300");
         var child = Pids.Parse(await run.NextLineAsync());
 
-        var since = Stopwatch.StartNew();
+        var stopwatch = Stopwatch.StartNew();
         await service.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command ended");
 
-        since.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6));
-        (await run.EndAsync()).ExitCode.ShouldBe(76);
+        stopwatch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6));
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
     }
 
     [Fact]
-    public async Task A_service_that_is_not_there_is_unavailable()
+    public async Task Unreachable_service_exits_with_69()
     {
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = "http://127.0.0.1:1", ["REDISLOCK_TIMEOUT"] = "1s" }, "run", "--key", "k", "--", "true");
 
-        var ended = await run.EndAsync();
+        var result = await run.WaitForExitAsync();
 
-        ended.ExitCode.ShouldBe(69);
-        ended.Error.ShouldContain("http://127.0.0.1:1/ could not be reached");
+        result.ExitCode.ShouldBe(69);
+        result.Error.ShouldContain("http://127.0.0.1:1/ could not be reached");
     }
 
     [Fact]
-    public async Task A_key_that_is_missing_or_may_too_little_is_said_so()
+    public async Task Missing_or_insufficient_API_key_exits_with_77()
     {
         const string key = "the key of a reader";
         await using var guarded = await LockServer.StartAsync(
@@ -190,9 +190,9 @@ public sealed class ServiceTests : IAsyncLifetime
         (await guarded.RunAsync("list", "--api-key", key)).ExitCode.ShouldBe(0);
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = guarded.Address, ["REDISLOCK_API_KEY"] = key }, "run", "--key", "k", "--", "true");
-        (await run.EndAsync()).ExitCode.ShouldBe(77);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(77);
     }
 
     [Fact]
-    public async Task The_bench_measures_it() => (await _service.RunAsync("bench", "--for", "200ms", "--json")).Output.ShouldContain("\"handOff\"");
+    public async Task Bench_works_through_the_service() => (await _service.RunAsync("bench", "--for", "200ms", "--json")).Output.ShouldContain("\"handOff\"");
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Tests.Service;
 public sealed class ShardedEndpointTests
 {
     [Fact]
-    public async Task The_tool_and_the_service_share_their_locks_and_the_service_keeps_values()
+    public async Task Tool_and_service_share_locks_and_store_values_on_a_sharded_endpoint()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         await using var service = await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}");
@@ -18,7 +18,7 @@ public sealed class ShardedEndpointTests
         (await service.RunAsync("run", "--key", "both", "--", "true")).ExitCode.ShouldBe(75);
         (await service.RunAsync("list")).Output.ShouldContain("both");
         await run.WriteAsync("end\n");
-        (await run.EndAsync()).ExitCode.ShouldBe(0);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(0);
         (await service.RunAsync("run", "--key", "both", "--", "true")).ExitCode.ShouldBe(0);
 
         using var http = new HttpClient { BaseAddress = new Uri(service.Address) };

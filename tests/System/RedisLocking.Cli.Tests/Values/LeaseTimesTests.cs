@@ -8,19 +8,19 @@ public sealed class LeaseTimesTests
 
     [Theory]
     [MemberData(nameof(Ttls))]
-    public void The_moments_of_a_lease_keep_their_order_whatever_the_ttl_and_the_grace(double seconds)
+    public void Renewal_warning_and_expiry_are_ordered_for_any_TTL_and_grace_period(double seconds)
     {
         var ttl = TimeSpan.FromSeconds(seconds);
-        foreach (var grace in (TimeSpan[])[TimeSpan.Zero, LeaseTimes.DefaultGrace(ttl), LeaseTimes.LongestGrace(ttl)])
+        foreach (var grace in (TimeSpan[])[TimeSpan.Zero, LeaseTimes.DefaultGrace(ttl), LeaseTimes.MaxGrace(ttl)])
         {
             var times = new LeaseTimes(ttl, grace);
-            times.Renewal.ShouldBeGreaterThan(TimeSpan.Zero);
-            times.Warning.ShouldBeGreaterThan(times.Renewal);
-            times.End.ShouldBe(times.Warning + grace);
-            times.End.ShouldBeLessThan(ttl);
+            times.RenewAt.ShouldBeGreaterThan(TimeSpan.Zero);
+            times.TerminateAt.ShouldBeGreaterThan(times.RenewAt);
+            times.KillAt.ShouldBe(times.TerminateAt + grace);
+            times.KillAt.ShouldBeLessThan(ttl);
         }
     }
 
     [Fact]
-    public void DefaultGrace_ThirtySeconds_IsTenOfThem() => LeaseTimes.DefaultGrace(TimeSpan.FromSeconds(30)).ShouldBe(TimeSpan.FromSeconds(10));
+    public void DefaultGrace_TtlOfThirtySeconds_IsTenSeconds() => LeaseTimes.DefaultGrace(TimeSpan.FromSeconds(30)).ShouldBe(TimeSpan.FromSeconds(10));
 }

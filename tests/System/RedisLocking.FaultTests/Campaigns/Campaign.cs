@@ -12,83 +12,83 @@ namespace RedisLocking.FaultTests.Campaigns;
 internal sealed class Campaign
 {
     // The queue entries of a killed worker expire with the queue, 30 seconds after the last poll.
-    private static readonly TimeSpan UntilNothingIsLeft = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(60);
 
     // The handoff window. A new holder can rely on the lock for this long even if its TTL is shorter.
-    private static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HandoffWindow = TimeSpan.FromSeconds(1);
 
-    private const int MostAttempts = 20;
-    private const int LatestClosingMilliseconds = 600;
+    private const int MaxAttempts = 20;
+    private const int MaxCloseDelayMilliseconds = 600;
 
     private readonly CampaignPlan _plan;
-    private readonly Arena _arena;
-    private readonly ServerFigures _figures;
+    private readonly CampaignEnvironment _environment;
+    private readonly ServerStatistics _figures;
     private readonly List<HistoryEvent> _faults = [];
-    private readonly List<Window> _windows = [];
+    private readonly List<FaultWindow> _windows = [];
 
-    private Campaign(CampaignPlan plan, Arena arena)
+    private Campaign(CampaignPlan plan, CampaignEnvironment environment)
     {
         _plan = plan;
-        _arena = arena;
-        _figures = new ServerFigures(arena.Servers);
+        _environment = environment;
+        _figures = new ServerStatistics(environment.Servers);
     }
 
     public static async Task<CampaignReport> RunAsync(CampaignPlan plan)
     {
-        await using var arena = await Arena.StartAsync(plan);
-        return await new Campaign(plan, arena).RunAsync();
+        await using var environment = await CampaignEnvironment.StartAsync(plan);
+        return await new Campaign(plan, environment).RunAsync();
     }
 
     private async Task<CampaignReport> RunAsync()
     {
-        var began = Clock.Now;
-        await PlayAsync(began + _plan.Length);
-        var events = await _arena.DrainAsync();
-        var rules = new CampaignRules { Windows = _windows, KeysAtEnd = await KeysAtEndAsync(), MostTokenLead = _arena.Servers.MostTokenLead(_arena.HoldOff) };
-        var channels = await _arena.Servers.ChannelsAsync();
-        HistoryEvent[] story = [.. events.Where(one => one is not Figures), .. _faults];
-        return new CampaignReport(_plan, HistoryChecker.Check(story, rules), story, [.. events.OfType<Figures>()], _figures, channels);
+        var started = Clock.Now;
+        await PlayAsync(started + _plan.Length);
+        var events = await _environment.DrainAsync();
+        var rules = new CampaignRules { Windows = _windows, KeysAtEnd = await KeysAtEndAsync(), MaxTokenLead = _environment.Servers.MaxTokenLead(_environment.HoldOff) };
+        var channels = await _environment.Servers.ChannelsAsync();
+        HistoryEvent[] history = [.. events.Where(historyEvent => historyEvent is not ResourceUsage), .. _faults];
+        return new CampaignReport(_plan, HistoryChecker.Check(history, rules), history, [.. events.OfType<ResourceUsage>()], _figures, channels);
     }
 
     private async Task PlayAsync(TimeSpan end)
     {
         var random = new Random(_plan.Seed);
-        CampaignFault[] faults = [.. (_plan.Faults ?? _arena.Servers.Faults).Where(_plan.Plays)];
-        var deck = new Deck(faults, random);
+        CampaignFault[] faults = [.. (_plan.Faults ?? _environment.Servers.Faults).Where(_plan.FaultFilter)];
+        var deck = new FaultDeck(faults, random);
         if (_plan.First is { } first)
         {
             await Task.Delay(_plan.Pause);
-            await HappenAsync(first, new Random(_plan.Seed));
+            await InjectAndRecordAsync(first, new Random(_plan.Seed));
         }
 
         while (faults.Length > 0 && !IsOver(end))
         {
             await Task.Delay(_plan.Pause * (1 + (2 * random.NextDouble())));
-            await HappenAsync(deck.Next(), new Random(random.Next()));
-            await _arena.ReplaceCrashedAsync();
-            await _figures.TakeAsync();
+            await InjectAndRecordAsync(deck.Next(), new Random(random.Next()));
+            await _environment.ReplaceCrashedAsync();
+            await _figures.SampleAsync();
         }
 
         if (_plan.Last is { } last)
         {
             await Task.Delay(_plan.Pause);
-            await HappenAsync(last, new Random(_plan.Seed));
+            await InjectAndRecordAsync(last, new Random(_plan.Seed));
         }
     }
 
-    private bool IsOver(TimeSpan end) => Clock.Now >= end && (_arena.CountGrants() >= _plan.LeastGrants || Clock.Now >= end + Patience.ForWork);
+    private bool IsOver(TimeSpan end) => Clock.Now >= end && (_environment.CountGrants() >= _plan.MinGrants || Clock.Now >= end + Patience.ForWork);
 
-    private async Task HappenAsync(CampaignFault fault, Random random)
+    private async Task InjectAndRecordAsync(CampaignFault fault, Random random)
     {
-        var began = Clock.Now;
+        var started = Clock.Now;
         var seed = random.Next();
         if (fault.AllowsClosing && random.Next(2) == 0)
-            await _arena.Workers[random.Next(_arena.Workers.Count)].ReplaceProviderAsync(TimeSpan.FromMilliseconds(random.Next(LatestClosingMilliseconds)));
-        var befell = await PlayAsync(fault, seed);
+            await _environment.Workers[random.Next(_environment.Workers.Count)].ReplaceProviderAsync(TimeSpan.FromMilliseconds(random.Next(MaxCloseDelayMilliseconds)));
+        var target = await PlayAsync(fault, seed);
         var ended = Clock.Now;
-        _faults.Add(new Fault(began, befell, fault.Name, ended) { Stops = fault.Stops });
-        if (fault.Opens is { } why && !(fault.LosesData && _arena.Servers.AreHeldOff))
-            _windows.Add(new Window(began, ended + (_plan.Ttl > Claim ? _plan.Ttl : Claim), why));
+        _faults.Add(new Fault(started, target, fault.Name, ended) { StallsProcess = fault.StallsProcess });
+        if (fault.OverlapReason is { } reason && !(fault.LosesData && _environment.Servers.HasRestartHoldOff))
+            _windows.Add(new FaultWindow(started, ended + (_plan.Ttl > HandoffWindow ? _plan.Ttl : HandoffWindow), reason));
     }
 
     // Injects a fault. If the primary is demoted between the lookup and the command, the fault is restarted on the new primary.
@@ -98,9 +98,9 @@ internal sealed class Campaign
         {
             try
             {
-                return await fault.HappenAsync(_arena, new Random(seed));
+                return await fault.InjectAsync(_environment, new Random(seed));
             }
-            catch (RedisErrorException moved) when (moved.Message.StartsWith("READONLY", StringComparison.Ordinal) && attempt < MostAttempts)
+            catch (RedisErrorException moved) when (moved.Message.StartsWith("READONLY", StringComparison.Ordinal) && attempt < MaxAttempts)
             {
                 await Task.Delay(_plan.Pause);
             }
@@ -109,23 +109,23 @@ internal sealed class Campaign
 
     private async Task<IReadOnlyList<string>> KeysAtEndAsync()
     {
-        for (var began = Clock.Now; ;)
+        for (var started = Clock.Now; ;)
         {
             var left = new List<string>();
-            foreach (var key in (await _arena.Servers.KeysAsync()).Where(IsLeft))
+            foreach (var key in (await _environment.Servers.KeysAsync()).Where(IsLeftover))
             {
                 // The lease of a closed or expired session remains until the next caller acquires the lock. A live session is detected by its own key.
-                if (!await SessionLeases.HoldsAsync(await _arena.Servers.PrimaryOfAsync(key), key))
+                if (!await SessionLeases.HoldsAsync(await _environment.Servers.GetPrimaryAsync(key), key))
                     left.Add(key);
             }
 
-            if (left.Count == 0 || Clock.Now - began > UntilNothingIsLeft)
+            if (left.Count == 0 || Clock.Now - started > CleanupTimeout)
                 return left;
             await Task.Delay(100);
         }
     }
 
-    private static bool IsLeft(string key) =>
+    private static bool IsLeftover(string key) =>
         !key.StartsWith("locks:token", StringComparison.Ordinal)
         && !key.StartsWith("locks:acks", StringComparison.Ordinal) // It expires after a minute.
         && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) // Checked after its fault.

@@ -17,13 +17,13 @@ internal sealed record CampaignPlan
     public required TimeSpan Length { get; init; }
 
     /// <summary>Gets the minimum number of acquisitions. On a slow machine, the campaign continues after <see cref="Length"/> until it's reached.</summary>
-    public int LeastGrants { get; init; }
+    public int MinGrants { get; init; }
 
     /// <summary>Gets the faults to inject, or null to use the default faults of the topology.</summary>
     public IReadOnlyList<CampaignFault>? Faults { get; init; }
 
     /// <summary>Gets a filter for the faults. If no fault matches, the random phase is skipped. By default, all faults match.</summary>
-    public Func<CampaignFault, bool> Plays { get; init; } = _ => true;
+    public Func<CampaignFault, bool> FaultFilter { get; init; } = _ => true;
 
     /// <summary>Gets an optional fault that is injected first, regardless of the seed. Its duration counts toward <see cref="Length"/>.</summary>
     public CampaignFault? First { get; init; }
@@ -44,7 +44,7 @@ internal sealed record CampaignPlan
     /// Gets the maximum hold time. One lease in 20 is held for a third of this time or more, and the rest for a few milliseconds. The default is 2.25
     /// seconds.
     /// </summary>
-    public TimeSpan LongestHold { get; init; } = TimeSpan.FromSeconds(2.25);
+    public TimeSpan MaxHoldTime { get; init; } = TimeSpan.FromSeconds(2.25);
 
     /// <summary>Gets the minimum pause between faults. The maximum is three times as long. The default is 0.7 seconds.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(0.7);

@@ -9,11 +9,11 @@ internal sealed record CampaignReport(
     CampaignPlan Plan,
     Verdict Verdict,
     IReadOnlyList<HistoryEvent> Events,
-    IReadOnlyList<Figures> Processes,
-    ServerFigures Servers,
+    IReadOnlyList<ResourceUsage> Processes,
+    ServerStatistics Servers,
     IReadOnlyList<string> ChannelsAtEnd)
 {
-    private const int MostShown = 3;
+    private const int MaxViolationsShown = 3;
 
     /// <summary>Gets a value indicating whether there were no violations and no leftover subscriptions.</summary>
     public bool IsClean => Verdict.IsClean && ChannelsAtEnd.Count == 0;
@@ -21,12 +21,12 @@ internal sealed record CampaignReport(
     /// <summary>Returns the summary counts, the first violations of each check, and the paths of their timeline images.</summary>
     public override string ToString()
     {
-        List<string> lines = [$"{Plan}: {Verdict.Violations.Count} violations; {Verdict.Counts}", $"  {Servers}; {OfProcesses()}"];
+        List<string> lines = [$"{Plan}: {Verdict.Violations.Count} violations; {Verdict.Counts}", $"  {Servers}; {SummarizeProcesses()}"];
         if (ChannelsAtEnd.Count > 0)
             lines.Add($"  subscribers remain on {string.Join(", ", ChannelsAtEnd)}");
-        var byCheck = Verdict.Violations.OrderBy(one => one.Excerpt.Count).ToLookup(one => one.Check);
+        var byCheck = Verdict.Violations.OrderBy(item => item.Excerpt.Count).ToLookup(item => item.Check);
         lines.AddRange(byCheck.Select(check => $"  {check.Count()} violations of \"{check.Key}\""));
-        foreach (var (number, violation) in byCheck.SelectMany(check => check.Take(MostShown)).Index())
+        foreach (var (number, violation) in byCheck.SelectMany(check => check.Take(MaxViolationsShown)).Index())
             lines.Add($"{violation}{Environment.NewLine}  the picture: {Draw(violation, number)}");
         return string.Join(Environment.NewLine, lines);
     }
@@ -35,26 +35,26 @@ internal sealed record CampaignReport(
     {
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "campaigns")).FullName;
         var file = Path.Combine(folder, FormattableString.Invariant($"{Plan.Topology}-{Plan.Seed}-{number}.svg").Replace(' ', '-'));
-        File.WriteAllText(file, Timeline.Draw($"{violation.Check}: {violation.Sentence} ({Plan})", violation.Excerpt));
-        File.WriteAllLines(Path.ChangeExtension(file, ".txt"), Events.OrderBy(one => one.At).Select(one => one.ToString()));
+        File.WriteAllText(file, Timeline.Draw($"{violation.Check}: {violation.Message} ({Plan})", violation.Excerpt));
+        File.WriteAllLines(Path.ChangeExtension(file, ".txt"), Events.OrderBy(item => item.At).Select(item => item.ToString()));
         return file;
     }
 
     // Summarizes steady-state resource usage. The first quarter of each process's samples is skipped, because it includes JIT compilation and connecting.
-    private string OfProcesses()
+    private string SummarizeProcesses()
     {
-        var settled = Processes.GroupBy(one => one.Process).SelectMany(process => process.OrderBy(one => one.At).Skip(process.Count() / 4)).ToList();
+        var settled = Processes.GroupBy(item => item.Process).SelectMany(process => process.OrderBy(item => item.At).Skip(process.Count() / 4)).ToList();
         if (settled.Count == 0)
             return "no process lived long enough for figures";
-        var (early, late) = (Half(settled, late: false), Half(settled, late: true));
+        var (early, late) = (GetMedianHeapMegabytes(settled, late: false), GetMedianHeapMegabytes(settled, late: true));
         return FormattableString.Invariant(
-            $"threads up to {settled.Max(one => one.Threads)}, timers up to {settled.Max(one => one.Timers)}, median heap {early:0.0} MB, then {late:0.0} MB");
+            $"threads up to {settled.Max(item => item.Threads)}, timers up to {settled.Max(item => item.Timers)}, median heap {early:0.0} MB, then {late:0.0} MB");
     }
 
-    private static double Half(List<Figures> figures, bool late)
+    private static double GetMedianHeapMegabytes(List<ResourceUsage> figures, bool late)
     {
-        var ordered = figures.OrderBy(one => one.At).ToList();
+        var ordered = figures.OrderBy(item => item.At).ToList();
         var half = late ? ordered[(ordered.Count / 2)..] : ordered[..((ordered.Count + 1) / 2)];
-        return half.Select(one => one.Heap).Order().ElementAt(half.Count / 2) / 1024.0 / 1024.0;
+        return half.Select(item => item.Heap).Order().ElementAt(half.Count / 2) / 1024.0 / 1024.0;
     }
 }

@@ -7,9 +7,9 @@ internal static class CampaignTable
 {
     private static readonly (string Head, Func<CampaignReport, int> Count)[] Columns =
     [
-        ("asks", report => report.Verdict.Counts.Asks),
+        ("asks", report => report.Verdict.Counts.Attempts),
         ("grants", report => report.Verdict.Counts.Grants),
-        ("refused", report => report.Verdict.Counts.Refusals),
+        ("refused", report => report.Verdict.Counts.Rejections),
         ("unavailable", report => report.Verdict.Counts.Unavailable),
         ("lost", report => report.Verdict.Counts.Losses),
         ("writes", report => report.Verdict.Counts.Writes.Values.Sum()),
@@ -19,11 +19,11 @@ internal static class CampaignTable
         ("violations", report => report.Verdict.Violations.Count),
     ];
 
-    public static string Of(IReadOnlyList<CampaignReport> reports)
+    public static string Format(IReadOnlyList<CampaignReport> reports)
     {
         IEnumerable<string> rows = reports.Select(report => Row([report.Plan.Topology, .. Columns.Select(column => Text(column.Count(report)))]));
         var kinds = reports.SelectMany(report => report.Verdict.Counts.Faults).GroupBy(fault => fault.Key)
-            .Select(kind => (Name: kind.Key, Count: kind.Sum(one => one.Value)));
+            .Select(kind => (Name: kind.Key, Count: kind.Sum(pair => pair.Value)));
         return string.Join(
             Environment.NewLine,
             [

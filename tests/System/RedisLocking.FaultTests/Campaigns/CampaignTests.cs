@@ -34,42 +34,42 @@ public sealed class CampaignTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Topologies))]
-    public Task Nothing_but_what_is_documented_happens_over(string topology) => ShouldBeCleanAsync(new CampaignPlan
+    public Task Fault_campaign_finds_no_undocumented_behavior(string topology) => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = topology,
         Servers = CampaignTopologies.All[topology],
         Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
         Length = TimeSpan.FromSeconds(7),
-        Plays = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtls),
+        FaultFilter = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtls),
         First = FirstFaults.GetValueOrDefault(topology),
         Last = LastFaults[topology],
     });
 
     [Fact]
     [Tier.Campaign]
-    public Task With_acknowledgements_and_a_hold_off_a_failover_of_a_Cluster_makes_no_second_holder() => ShouldBeCleanAsync(new CampaignPlan
+    public Task Cluster_failover_with_replica_acks_and_a_hold_off_never_produces_two_holders() => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = "guarded Cluster",
         Servers = ClusterServers.GuardedAsync,
         Seed = FirstSeed,
         Length = TimeSpan.FromSeconds(15),
-        Plays = fault => fault is ClusterTakeover or ClusterFailover,
+        FaultFilter = fault => fault is ClusterTakeover or ClusterFailover,
     });
 
     [Fact]
     [Tier.Campaign]
-    public Task With_a_hold_off_a_forgotten_lock_of_a_session_gets_no_second_holder() => ShouldBeCleanAsync(new CampaignPlan
+    public Task Session_lock_lost_in_a_failover_has_no_second_holder_when_a_hold_off_is_set() => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = "guarded pair",
         Servers = GuardedPair.StartAsync,
         Seed = FirstSeed,
         Length = TimeSpan.FromSeconds(9),
-        Plays = fault => fault is ForgetfulPromotion,
+        FaultFilter = fault => fault is StaleReplicaPromotion,
     });
 
     private async Task ShouldBeCleanAsync(CampaignPlan plan)
     {
-        var report = await Campaign.RunAsync(plan with { LeastGrants = 51 });
+        var report = await Campaign.RunAsync(plan with { MinGrants = 51 });
 
         output.WriteLine(report.ToString());
         report.IsClean.ShouldBeTrue(report.ToString());

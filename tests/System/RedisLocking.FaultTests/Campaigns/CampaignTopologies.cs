@@ -7,14 +7,14 @@ internal static class CampaignTopologies
 {
     public static IReadOnlyDictionary<string, Func<Task<CampaignServers>>> All { get; } = new Dictionary<string, Func<Task<CampaignServers>>>
     {
-        ["memory only"] = OneServer.InMemoryAsync,
-        ["AOF"] = OneServer.WithAofAsync,
-        ["password"] = OneServer.WithPasswordAsync,
-        ["TLS"] = OneServer.WithTlsAsync,
+        ["memory only"] = SingleServer.InMemoryAsync,
+        ["AOF"] = SingleServer.WithAofAsync,
+        ["password"] = SingleServer.WithPasswordAsync,
+        ["TLS"] = SingleServer.WithTlsAsync,
         ["Sentinel"] = ServersWithSentinels.StartAsync,
         ["Cluster"] = ClusterServers.StartAsync,
         ["quorum"] = QuorumServers.StartAsync,
-        ["no right to a channel"] = OneServer.WithoutChannelsAsync,
+        ["no right to a channel"] = SingleServer.WithoutChannelsAsync,
         ["guarded Cluster"] = ClusterServers.GuardedAsync,
         ["guarded pair"] = GuardedPair.StartAsync,
     };

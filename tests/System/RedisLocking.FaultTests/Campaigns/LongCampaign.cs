@@ -26,7 +26,7 @@ internal static class LongCampaign
                 Servers = CampaignTopologies.All[topology],
                 Seed = seed,
                 Length = TimeSpan.FromMinutes(minutes) / topologies.Count,
-                Plays = fault => words is null || words.Any(word => fault.Name.Contains(word, StringComparison.OrdinalIgnoreCase)),
+                FaultFilter = fault => words is null || words.Any(word => fault.Name.Contains(word, StringComparison.OrdinalIgnoreCase)),
             });
             Console.WriteLine(report);
             reports.Add(report);
@@ -38,7 +38,7 @@ internal static class LongCampaign
             return 2;
         }
 
-        Console.WriteLine(CampaignTable.Of(reports));
+        Console.WriteLine(CampaignTable.Format(reports));
         return reports.TrueForAll(report => report.IsClean) ? 0 : 1;
     }
 

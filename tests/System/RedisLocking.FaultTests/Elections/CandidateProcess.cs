@@ -11,7 +11,7 @@ internal sealed class CandidateProcess(RedisServer server, string value, string 
     private WorkerProcess? _process;
 
     /// <summary>Gets the fencing tokens of the terms that the candidate reported. The list is updated when the process exits.</summary>
-    public List<FencingToken> Led { get; } = [];
+    public List<FencingToken> LeaderTokens { get; } = [];
 
     /// <summary>Gets the unexpected failures that the candidate reported. The list is updated when the process exits.</summary>
     public List<string> Failures { get; } = [];
@@ -55,7 +55,7 @@ internal sealed class CandidateProcess(RedisServer server, string value, string 
         while (await _process!.NextLineOrEndAsync() is { } line)
         {
             if (line.Split(' ') is ["leads", var token])
-                Led.Add(FencingToken.Parse(token, CultureInfo.InvariantCulture));
+                LeaderTokens.Add(FencingToken.Parse(token, CultureInfo.InvariantCulture));
             else if (line.StartsWith("failed", StringComparison.Ordinal))
                 Failures.Add($"{value} {line}");
         }

@@ -16,10 +16,10 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1);
     private static readonly int Rounds = int.Parse(Environment.GetEnvironmentVariable("ELECTION_ROUNDS") ?? "20", CultureInfo.InvariantCulture);
-    private static readonly string[] Fates = ["killed", "stopped", "cut off", "resigned"];
+    private static readonly string[] Faults = ["killed", "stopped", "cut off", "resigned"];
 
     [Fact]
-    public async Task Leaders_come_and_go_and_nobody_takes_one_for_another()
+    public async Task Successive_leaders_have_unique_tokens_and_observers_see_them_in_order()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = new RedisLockProvider(new RedisLockOptions
@@ -35,40 +35,40 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         await Task.WhenAll(candidates.Select(candidate => candidate.StartAsync()));
 
         var random = new Random(Seed);
-        var succession = Fates.ToDictionary(fate => fate, _ => new List<double>());
+        var succession = Faults.ToDictionary(fault => fault, _ => new List<double>());
         for (var round = 0; round < Rounds; round++)
         {
             await Task.Delay(random.Next(50, 300));
-            var leader = await SuccessorAsync(locks, after: null);
-            var fate = Fates[random.Next(Fates.Length)];
+            var leader = await WaitForSuccessorAsync(locks, after: null);
+            var fault = Faults[random.Next(Faults.Length)];
             var candidate = candidates[int.Parse(leader.Value, CultureInfo.InvariantCulture)];
-            var began = TimeProvider.System.GetUtcNow();
-            await MeetAsync(candidate, leader, fate);
+            var started = TimeProvider.System.GetUtcNow();
+            await InjectFaultAsync(candidate, leader, fault);
             if (round % 5 == 0)
                 flaky.DropConnections();
 
             try
             {
                 // Use the Redis timestamp, which comes from this machine's clock, so that the polling delay isn't measured.
-                var successor = await SuccessorAsync(locks, leader.FencingToken);
-                succession[fate].Add((successor.Since - began).TotalMilliseconds);
+                var successor = await WaitForSuccessorAsync(locks, leader.FencingToken);
+                succession[fault].Add((successor.Since - started).TotalMilliseconds);
             }
             catch (TimeoutException)
             {
-                await Task.WhenAll(candidates.Where(other => fate != "killed" || other != candidate).Select(other => other.KillAsync()));
+                await Task.WhenAll(candidates.Where(other => fault != "killed" || other != candidate).Select(other => other.KillAsync()));
                 var failures = string.Join(' ', candidates.SelectMany(other => other.Failures));
-                Assert.Fail($"Round {round}: no leader was elected after leader {leader} was {fate}. {await StateAsync(server)} {failures}");
+                Assert.Fail($"Round {round}: no leader was elected after leader {leader} was {fault}. {await DescribeStateAsync(server)} {failures}");
             }
 
-            await RecoverAsync(candidate, fate);
+            await RecoverAsync(candidate, fault);
         }
 
-        foreach (var (fate, times) in succession)
+        foreach (var (fault, times) in succession)
         {
             var median = times.Count == 0 ? 0 : times.Order().ElementAt(times.Count / 2);
             var max = times.DefaultIfEmpty().Max();
             output.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"{fate,-9} {times.Count,4} times; new leader after {median:0} ms (median), {max:0} ms (max)"));
+                CultureInfo.InvariantCulture, $"{fault,-9} {times.Count,4} times; new leader after {median:0} ms (median), {max:0} ms (max)"));
         }
 
         await Eventually.BecomesTrueAsync(
@@ -78,33 +78,33 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             await candidate.DisposeAsync();
 
         candidates.SelectMany(candidate => candidate.Failures).ShouldBeEmpty();
-        var led = candidates.SelectMany(candidate => candidate.Led).Order().ToList();
-        led.ShouldBe(led.Distinct());
+        var leaderTokens = candidates.SelectMany(candidate => candidate.LeaderTokens).Order().ToList();
+        leaderTokens.ShouldBe(leaderTokens.Distinct());
 
         // A process that is killed right after it's elected, as the final leader can be, might not have reported its token.
-        var unsaid = succession["killed"].Count + 1;
-        led.Count.ShouldBeGreaterThan(Rounds - unsaid);
+        var maxUnreported = succession["killed"].Count + 1;
+        leaderTokens.Count.ShouldBeGreaterThan(Rounds - maxUnreported);
         var written = (await server.CliAsync("LRANGE", List, "0", "-1")).Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
         written.ShouldBe(written.Order());
-        output.WriteLine($"{led.Count} leaders, {written.Count} guarded writes; observed {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
-        foreach (var told in new[] { observer.Tokens, flakyObserver.Tokens })
+        output.WriteLine($"{leaderTokens.Count} leaders, {written.Count} guarded writes; observed {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
+        foreach (var observed in new[] { observer.Tokens, flakyObserver.Tokens })
         {
-            told.ShouldBe(told.Distinct().Order());
-            told.Except(led).Count().ShouldBeLessThanOrEqualTo(unsaid);
+            observed.ShouldBe(observed.Distinct().Order());
+            observed.Except(leaderTokens).Count().ShouldBeLessThanOrEqualTo(maxUnreported);
         }
     }
 
-    private static async Task<string> StateAsync(RedisServer server)
+    private static async Task<string> DescribeStateAsync(RedisServer server)
     {
         var held = (await server.CliAsync("GET", "locks:{billing}")).Text;
-        var told = (await server.CliAsync("HGETALL", "locks:{billing}:leader")).Texts;
+        var observed = (await server.CliAsync("HGETALL", "locks:{billing}:leader")).Texts;
         var queue = (await server.CliAsync("ZRANGE", "locks:{billing}:queue", "0", "-1", "WITHSCORES")).Texts;
-        return $"Held by '{held}', leader record {string.Join(' ', told)}, queued {string.Join(' ', queue)}.";
+        return $"Held by '{held}', leader record {string.Join(' ', observed)}, queued {string.Join(' ', queue)}.";
     }
 
-    private static async Task MeetAsync(CandidateProcess candidate, LeaderInfo leader, string fate)
+    private static async Task InjectFaultAsync(CandidateProcess candidate, LeaderInfo leader, string fault)
     {
-        switch (fate)
+        switch (fault)
         {
             case "killed":
                 await candidate.KillAsync();
@@ -121,9 +121,9 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task RecoverAsync(CandidateProcess candidate, string fate)
+    private static async Task RecoverAsync(CandidateProcess candidate, string fault)
     {
-        switch (fate)
+        switch (fault)
         {
             case "killed":
                 await candidate.StartAsync();
@@ -137,7 +137,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task<LeaderInfo> SuccessorAsync(RedisLockProvider locks, FencingToken? after)
+    private static async Task<LeaderInfo> WaitForSuccessorAsync(RedisLockProvider locks, FencingToken? after)
     {
         LeaderInfo? leader = null;
         await Eventually.BecomesTrueAsync(

@@ -10,13 +10,13 @@ internal sealed record CampaignRules
     public const string WitnessSuffix = "witness";
 
     /// <summary>Gets the intervals in which documented faults allow overlapping holders. By default, there are none.</summary>
-    public IReadOnlyList<Window> Windows { get; init; } = [];
+    public IReadOnlyList<FaultWindow> Windows { get; init; } = [];
 
     /// <summary>Gets how long an acquire attempt can exceed its wait time on a busy machine. The default is 30 seconds.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan WaitTolerance { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets how far a fencing token counter can be ahead of its server's clock. The default is zero.</summary>
-    public TimeSpan MostTokenLead { get; init; }
+    public TimeSpan MaxTokenLead { get; init; }
 
     /// <summary>Gets the keys that remained in Redis after all leases should have been released or expired. By default, there are none.</summary>
     public IReadOnlyList<string> KeysAtEnd { get; init; } = [];

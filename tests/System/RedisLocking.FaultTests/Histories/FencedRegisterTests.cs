@@ -1,59 +1,59 @@
-using static RedisLocking.FaultTests.Histories.Story;
+using static RedisLocking.FaultTests.Histories.HistoryBuilder;
 
 namespace RedisLocking.FaultTests.Histories;
 
 public sealed class FencedRegisterTests
 {
     [Fact]
-    public void Rising_and_equal_tokens_are_clean() =>
-        new Story().Writes("a", 0, 1, WriteOutcome.Accepted).Writes("a", 5, 1, WriteOutcome.Accepted).Writes("b", 10, 2, WriteOutcome.Accepted)
+    public void Writes_with_increasing_or_equal_tokens_are_not_a_violation() =>
+        new HistoryBuilder().Writes("a", 0, 1, WriteOutcome.Accepted).Writes("a", 5, 1, WriteOutcome.Accepted).Writes("b", 10, 2, WriteOutcome.Accepted)
             .Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void A_stale_write_that_was_accepted_is_a_violation()
+    public void Accepted_stale_write_is_a_violation()
     {
-        var violation = new Story().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Accepted).OnlyViolation();
+        var violation = new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Accepted).SingleViolation();
 
         violation.Check.ShouldBe("the fenced register never goes back");
-        violation.Sentence.ShouldBe("job accepted token 1 after 2");
+        violation.Message.ShouldBe("job accepted token 1 after 2");
         violation.Excerpt.Count.ShouldBe(2);
     }
 
     [Fact]
-    public void A_stale_write_that_was_refused_is_clean() =>
-        new Story().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Refused).Check().IsClean.ShouldBeTrue();
+    public void Rejected_stale_write_is_not_a_violation() =>
+        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Refused).Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void What_is_unknown_neither_proves_nor_breaks_anything() =>
-        new Story().Writes("c", 0, 3, WriteOutcome.Unknown).Writes("b", 5, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Unknown)
+    public void Writes_with_an_unknown_outcome_are_ignored() =>
+        new HistoryBuilder().Writes("c", 0, 3, WriteOutcome.Unknown).Writes("b", 5, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Unknown)
             .Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void Writes_that_were_under_way_together_may_have_come_in_either_order() =>
-        new Story().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 0.5, 1, WriteOutcome.Accepted).Check().IsClean.ShouldBeTrue();
+    public void Concurrent_writes_can_be_accepted_in_either_order() =>
+        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 0.5, 1, WriteOutcome.Accepted).Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void Registers_of_two_locks_have_nothing_to_do_with_each_other() =>
-        new Story().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Accepted, of: "other").Check().IsClean.ShouldBeTrue();
+    public void Registers_of_different_locks_are_independent() =>
+        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Accepted, lockName: "other").Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void A_holder_that_is_refused_is_a_violation()
+    public void Rejected_write_by_the_current_holder_is_a_violation()
     {
-        var violation = new Story().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).OnlyViolation();
+        var violation = new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).SingleViolation();
 
         violation.Check.ShouldBe("who holds can write");
-        violation.Sentence.ShouldBe("a held job with token 1, and its write was refused");
+        violation.Message.ShouldBe("a held job with token 1, and its write was refused");
     }
 
     [Fact]
-    public void A_holder_that_is_refused_in_a_window_met_the_one_that_came_after_it()
+    public void Rejected_write_by_a_holder_is_allowed_in_a_fault_window()
     {
-        var rules = new CampaignRules { Windows = [new Window(Ms(3), Ms(8), "a failover")] };
+        var rules = new CampaignRules { Windows = [new FaultWindow(Ms(3), Ms(8), "a failover")] };
 
-        new Story().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).Check(rules).IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).Check(rules).IsClean.ShouldBeTrue();
     }
 
     [Fact]
-    public void A_write_that_ended_after_the_lease_proves_nothing() =>
-        new Story().Held("a", 0, 10, 1).Writes("a", 9.5, 1, WriteOutcome.Refused).Check().IsClean.ShouldBeTrue();
+    public void Rejected_write_that_completed_after_the_lease_is_not_a_violation() =>
+        new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 9.5, 1, WriteOutcome.Refused).Check().IsClean.ShouldBeTrue();
 }

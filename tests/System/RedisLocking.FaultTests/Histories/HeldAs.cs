@@ -1,10 +1,10 @@
 namespace RedisLocking.FaultTests.Histories;
 
 /// <summary>Describes how a lock is held. Each name is used for one lock type, so readers conflict only with writers, and permits only with permits.</summary>
-/// <param name="Word">The display name.</param>
-/// <param name="AtOnce">The maximum number of concurrent holders of this type.</param>
-/// <param name="IsAlone">Whether the holder excludes all other holders.</param>
-internal sealed record HeldAs(string Word, int AtOnce, bool IsAlone)
+/// <param name="DisplayName">The display name.</param>
+/// <param name="MaxHolders">The maximum number of concurrent holders of this type.</param>
+/// <param name="IsExclusive">Whether the holder excludes all other holders.</param>
+internal sealed record HeldAs(string DisplayName, int MaxHolders, bool IsExclusive)
 {
     public static HeldAs Mutex { get; } = new("mutex", 1, true);
 
@@ -14,5 +14,5 @@ internal sealed record HeldAs(string Word, int AtOnce, bool IsAlone)
 
     public static HeldAs OnePermitOf(int permits) => new($"one permit of {permits}", permits, false);
 
-    public override string ToString() => Word;
+    public override string ToString() => DisplayName;
 }

@@ -3,23 +3,23 @@ namespace RedisLocking.FaultTests.Histories;
 /// <summary>Contains the events of all processes in a run, in chronological order.</summary>
 internal sealed class History
 {
-    private readonly Dictionary<(string Process, int Ask), List<HistoryEvent>> _byAsk = [];
-    private readonly Dictionary<string, TimeSpan> _ends = [];
+    private readonly Dictionary<(string Process, int AttemptId), List<HistoryEvent>> _byAttempt = [];
+    private readonly Dictionary<string, TimeSpan> _exitTimes = [];
 
     /// <summary>Sorts the events and groups them into attempts and leases.</summary>
     /// <exception cref="InvalidDataException">The events are inconsistent, which indicates a recording error rather than a locking error.</exception>
     public History(IEnumerable<HistoryEvent> events)
     {
-        Events = [.. events.OrderBy(one => one.At)];
-        foreach (var one in Events)
+        Events = [.. events.OrderBy(historyEvent => historyEvent.At)];
+        foreach (var historyEvent in Events)
         {
-            if (one is Ended)
-                _ends.TryAdd(one.Process, one.At);
-            else if (one is AskEvent ask)
-                File(ask);
+            if (historyEvent is Exited)
+                _exitTimes.TryAdd(historyEvent.Process, historyEvent.At);
+            else if (historyEvent is AttemptEvent attemptEvent)
+                AddToAttempt(attemptEvent);
         }
 
-        Leases = [.. _byAsk.Values.Select(ToLease).OfType<Lease>().OrderBy(lease => lease.From).ThenBy(lease => lease.Token)];
+        Leases = [.. _byAttempt.Values.Select(ToLease).OfType<Lease>().OrderBy(lease => lease.From).ThenBy(lease => lease.Token)];
         ByLock = Leases.ToLookup(lease => lease.Lock);
     }
 
@@ -34,36 +34,36 @@ internal sealed class History
     public TimeSpan End => Events is [.., var last] ? last.At : TimeSpan.Zero;
 
     /// <summary>Gets the events of each acquire attempt, starting with its request.</summary>
-    public IEnumerable<IReadOnlyList<HistoryEvent>> Asks => _byAsk.Values;
+    public IEnumerable<IReadOnlyList<HistoryEvent>> Attempts => _byAttempt.Values;
 
     /// <summary>Returns the time at which the process exited, or <see cref="TimeSpan.MaxValue"/> if it didn't.</summary>
-    public TimeSpan EndOf(string process) => _ends.GetValueOrDefault(process, TimeSpan.MaxValue);
+    public TimeSpan GetExitTime(string process) => _exitTimes.GetValueOrDefault(process, TimeSpan.MaxValue);
 
-    private void File(AskEvent one)
+    private void AddToAttempt(AttemptEvent historyEvent)
     {
-        if (one is Asked)
+        if (historyEvent is Requested)
         {
-            if (!_byAsk.TryAdd((one.Process, one.Ask), [one]))
-                throw new InvalidDataException($"Duplicate attempt ID: {one}");
+            if (!_byAttempt.TryAdd((historyEvent.Process, historyEvent.AttemptId), [historyEvent]))
+                throw new InvalidDataException($"Duplicate attempt ID: {historyEvent}");
         }
-        else if (!_byAsk.TryGetValue((one.Process, one.Ask), out var story))
+        else if (!_byAttempt.TryGetValue((historyEvent.Process, historyEvent.AttemptId), out var attempt))
         {
-            throw new InvalidDataException($"The event has no preceding request: {one}");
+            throw new InvalidDataException($"The event has no preceding request: {historyEvent}");
         }
-        else if (one is Granted or Refused or Unavailable && story.Exists(before => before is Granted or Refused or Unavailable))
+        else if (historyEvent is Granted or Refused or Unavailable && attempt.Exists(previous => previous is Granted or Refused or Unavailable))
         {
-            throw new InvalidDataException($"The attempt has already completed: {one}");
+            throw new InvalidDataException($"The attempt has already completed: {historyEvent}");
         }
-        else if (one is Kept or Lost or Releasing or Released && !story.Exists(before => before is Granted))
+        else if (historyEvent is StillHeld or Lost or Releasing or Released && !attempt.Exists(previous => previous is Granted))
         {
-            throw new InvalidDataException($"The event has no preceding acquisition: {one}");
+            throw new InvalidDataException($"The event has no preceding acquisition: {historyEvent}");
         }
         else
         {
-            story.Add(one);
+            attempt.Add(historyEvent);
         }
     }
 
-    private Lease? ToLease(List<HistoryEvent> story) =>
-        story.Find(one => one is Granted) is Granted granted ? Lease.Of((Asked)story[0], granted, story, EndOf(granted.Process)) : null;
+    private Lease? ToLease(List<HistoryEvent> attempt) =>
+        attempt.Find(historyEvent => historyEvent is Granted) is Granted granted ? Lease.Create((Requested)attempt[0], granted, attempt, GetExitTime(granted.Process)) : null;
 }

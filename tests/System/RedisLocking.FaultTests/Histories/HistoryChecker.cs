@@ -13,20 +13,20 @@ internal static class HistoryChecker
         [
             new ExclusionCheck(rules.Windows),
             new PermitsCheck(rules.Windows),
-            new RisingTokensCheck(rules.Windows),
-            new TokensFollowClockCheck(rules.MostTokenLead),
+            new IncreasingTokensCheck(rules.Windows),
+            new TokensFollowClockCheck(rules.MaxTokenLead),
             new UniqueGrantsCheck(),
             new MinHoldCheck(rules.Windows),
-            new LeasesLastCheck(),
+            new LeaseRetentionCheck(),
             new FencedRegisterCheck(),
             new HoldersWriteCheck(rules.Windows),
-            new WaitsEndCheck(rules.Patience),
-            new NoStuckLockCheck(rules.Patience),
+            new WaitCompletionCheck(rules.WaitTolerance),
+            new NoStuckLockCheck(rules.WaitTolerance),
             new NoFailureCheck(),
             new NothingLeftCheck(rules.KeysAtEnd, rules.KeyPrefix),
         ];
         Violation[] violations = [.. checks.SelectMany(check => check.Find(history))];
         var documented = checks.OfType<IDocumentedDoubleHolds>().Sum(check => check.Documented);
-        return new Verdict(HistoryCounts.Of(history, documented), violations);
+        return new Verdict(HistoryCounts.From(history, documented), violations);
     }
 }

@@ -4,41 +4,41 @@ namespace RedisLocking.FaultTests.Histories;
 /// Represents an acquired lease and its events. The lease is known to be held from the time it was received until <c>Until</c>. That is the holder's
 /// last successful check or known deadline, but no later than a release, a loss, or the exit of the process.
 /// </summary>
-/// <param name="Asked">The request.</param>
+/// <param name="Request">The request.</param>
 /// <param name="Granted">The acquisition.</param>
 /// <param name="Events">All events of the attempt, in order.</param>
 /// <param name="Until">The end of the interval in which the lease is known to be held. It's never before the start.</param>
-internal sealed record Lease(Asked Asked, Granted Granted, IReadOnlyList<HistoryEvent> Events, TimeSpan Until)
+internal sealed record Lease(Requested Request, Granted Granted, IReadOnlyList<HistoryEvent> Events, TimeSpan Until)
 {
-    public string Lock => Asked.Lock;
+    public string Lock => Request.Lock;
 
-    public HeldAs As => Asked.As;
+    public HeldAs As => Request.As;
 
     public long Token => Granted.Token;
 
     public TimeSpan From => Granted.At;
 
     /// <summary>Gets the earliest possible grant time. Redis granted the lease between this time and <see cref="From"/>.</summary>
-    public TimeSpan Earliest => Granted.NotBefore > Asked.At ? Granted.NotBefore : Asked.At;
+    public TimeSpan Earliest => Granted.NotBefore > Request.At ? Granted.NotBefore : Request.At;
 
     /// <summary>Gets a value indicating whether the lease is known to have been held. A lease that was lost before it arrived was never held.</summary>
     public bool WasHeld => Until > From;
 
-    public bool Excludes(Lease other) => Lock == other.Lock && (As.IsAlone || other.As.IsAlone);
+    public bool Excludes(Lease other) => Lock == other.Lock && (As.IsExclusive || other.As.IsExclusive);
 
-    public static Lease Of(Asked asked, Granted granted, IReadOnlyList<HistoryEvent> events, TimeSpan processEnded)
+    public static Lease Create(Requested request, Granted granted, IReadOnlyList<HistoryEvent> events, TimeSpan processExitTime)
     {
         var known = granted.Until;
-        var end = processEnded;
-        foreach (var one in events)
+        var end = processExitTime;
+        foreach (var historyEvent in events)
         {
-            if (one is Lost or Releasing && one.At < end)
-                end = one.At;
-            var shown = one switch { Kept kept => kept.Until, Releasing releasing => releasing.At, _ => known };
+            if (historyEvent is Lost or Releasing && historyEvent.At < end)
+                end = historyEvent.At;
+            var shown = historyEvent switch { StillHeld kept => kept.Until, Releasing releasing => releasing.At, _ => known };
             known = shown > known ? shown : known;
         }
 
         var until = known < end ? known : end;
-        return new Lease(asked, granted, events, until < granted.At ? granted.At : until);
+        return new Lease(request, granted, events, until < granted.At ? granted.At : until);
     }
 }

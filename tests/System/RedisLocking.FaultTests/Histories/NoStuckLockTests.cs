@@ -1,55 +1,55 @@
-using static RedisLocking.FaultTests.Histories.Story;
+using static RedisLocking.FaultTests.Histories.HistoryBuilder;
 
 namespace RedisLocking.FaultTests.Histories;
 
 public sealed class NoStuckLockTests
 {
     [Fact]
-    public void A_lock_that_stayed_in_Redis_is_shown_with_its_asks()
+    public void Stuck_lock_is_reported_with_its_attempts()
     {
-        var violation = Probe().Then(new Unavailable(Ms(5), "a", 1)).Then(new Stuck(Ms(900), "a", "probe-1")).OnlyViolation();
+        var violation = Probe().Then(new Unavailable(Ms(5), "a", 1)).Then(new Stuck(Ms(900), "a", "probe-1")).SingleViolation();
 
-        violation.Sentence.ShouldBe("probe-1 stayed in Redis without a holder");
+        violation.Message.ShouldBe("probe-1 stayed in Redis without a holder");
         violation.Excerpt.Count.ShouldBe(3);
     }
 
     [Fact]
-    public void A_lock_that_an_orderly_closing_left_is_shown_with_the_closing() =>
-        LeftAfter(new Closed(Ms(60), "a", Began: Ms(10))).OnlyViolation().Excerpt.OfType<Closed>().ShouldHaveSingleItem();
+    public void Lock_left_by_a_graceful_close_is_reported_with_the_close_event() =>
+        LeftAfter(new Closed(Ms(60), "a", Began: Ms(10))).SingleViolation().Excerpt.OfType<Closed>().ShouldHaveSingleItem();
 
     [Fact]
-    public void A_closing_that_may_have_given_up_may_leave_a_lock() =>
+    public void Provider_close_that_might_have_timed_out_can_leave_a_lock() =>
         LeftAfter(new Closed(Ms(1010), "a", Began: Ms(10))).Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void A_slow_closing_of_another_process_or_before_the_first_ask_excuses_nothing()
+    public void Slow_close_in_another_process_or_before_the_first_attempt_does_not_excuse_a_stuck_lock()
     {
-        LeftAfter(new Closed(Ms(2010), "b", Began: Ms(10))).OnlyViolation().Check.ShouldBe("no lock is stuck");
-        LeftAfter(new Closed(Ms(-10), "a", Began: Ms(-2010))).OnlyViolation().Check.ShouldBe("no lock is stuck");
+        LeftAfter(new Closed(Ms(2010), "b", Began: Ms(10))).SingleViolation().Check.ShouldBe("no lock is stuck");
+        LeftAfter(new Closed(Ms(-10), "a", Began: Ms(-2010))).SingleViolation().Check.ShouldBe("no lock is stuck");
     }
 
     [Fact]
-    public void A_refusal_of_the_only_caller_is_a_violation() =>
-        Probe().Then(new Refused(Ms(5), "a", 1)).OnlyViolation().Check.ShouldBe("no lock is stuck");
+    public void Rejecting_the_only_caller_of_a_lock_is_a_violation() =>
+        Probe().Then(new Refused(Ms(5), "a", 1)).SingleViolation().Check.ShouldBe("no lock is stuck");
 
     [Fact]
-    public void The_only_caller_may_get_no_answer() => Probe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
+    public void Unavailable_result_for_the_only_caller_is_not_a_violation() => Probe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void Refusals_without_a_holder_are_a_violation_only_if_they_go_on_for_long()
+    public void Rejections_without_a_holder_are_a_violation_only_beyond_the_tolerance()
     {
-        Refusals(apart: 29_000).Check().IsClean.ShouldBeTrue();
-        Refusals(apart: 31_000).OnlyViolation().Sentence.ShouldBe("job was refused for more than 30 s without a holder");
+        Rejections(apart: 29_000).Check().IsClean.ShouldBeTrue();
+        Rejections(apart: 31_000).SingleViolation().Message.ShouldBe("job was refused for more than 30 s without a holder");
     }
 
     [Fact]
-    public void Refusals_with_a_holder_between_them_are_clean() =>
-        Refusals(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
+    public void Rejections_with_a_holder_in_between_are_not_a_violation() =>
+        Rejections(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
 
-    private static Story Probe() => new Story().Then(new Asked(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
+    private static HistoryBuilder Probe() => new HistoryBuilder().Then(new Requested(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
 
-    private static Story LeftAfter(Closed closed) => Probe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
+    private static HistoryBuilder LeftAfter(Closed closed) => Probe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
 
-    private static Story Refusals(double apart) =>
-        new Story().AskedFor("a", 0, 0, ask => new Refused(Ms(1), "a", ask)).AskedFor("a", apart, 0, ask => new Refused(Ms(apart + 1), "a", ask));
+    private static HistoryBuilder Rejections(double apart) =>
+        new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId)).Attempt("a", apart, 0, attemptId => new Refused(Ms(apart + 1), "a", attemptId));
 }

@@ -1,55 +1,55 @@
-using static RedisLocking.FaultTests.Histories.Story;
+using static RedisLocking.FaultTests.Histories.HistoryBuilder;
 
 namespace RedisLocking.FaultTests.Histories;
 
 public sealed class OrderTests
 {
     [Fact]
-    public void A_smaller_token_for_who_asked_after_the_grant_is_a_violation_that_shows_both_grants()
+    public void Lower_token_for_a_later_request_is_reported_with_both_acquisitions()
     {
         // Simulate a plain counter that is reset by a flush.
         var flush = new Fault(Ms(15), "redis", "FLUSHALL", Ms(15));
-        var violation = new Story().Held("a", 0, 10, token: 7).Then(flush).Held("b", 20, 30, token: 1).OnlyViolation();
+        var violation = new HistoryBuilder().Held("a", 0, 10, token: 7).Then(flush).Held("b", 20, 30, token: 1).SingleViolation();
 
         violation.Check.ShouldBe("tokens rise in grant order");
-        violation.Sentence.ShouldBe("job was granted with token 1 after it had been granted with 7");
+        violation.Message.ShouldBe("job was granted with token 1 after it had been granted with 7");
         violation.Excerpt.Count.ShouldBe(5);
         violation.Excerpt.ShouldContain(flush);
     }
 
     [Fact]
-    public void A_waiter_that_is_granted_after_the_release_has_the_greater_token() =>
-        new Story().Held("a", 0, 10, token: 7).Held("b", 11, 30, token: 6, asked: -5).OnlyViolation().Check.ShouldBe("tokens rise in grant order");
+    public void Waiter_that_acquires_after_a_release_must_have_a_greater_token() =>
+        new HistoryBuilder().Held("a", 0, 10, token: 7).Held("b", 11, 30, token: 6, requestedAt: -5).SingleViolation().Check.ShouldBe("tokens rise in grant order");
 
     [Fact]
-    public void In_a_window_only_the_order_of_ask_and_answer_proves_anything()
+    public void In_a_fault_window_only_request_order_constrains_tokens()
     {
-        var rules = new CampaignRules { Windows = [new Window(Ms(5), Ms(6), "a failover")] };
+        var rules = new CampaignRules { Windows = [new FaultWindow(Ms(5), Ms(6), "a failover")] };
 
-        new Story().Held("b", 5, 6, token: 7, asked: 0).Held("a", 8, 9, token: 6, asked: 0).Check(rules).IsClean.ShouldBeTrue();
-        new Story().Held("b", 5, 6, token: 7, asked: 0).Held("a", 8, 9, token: 6, asked: 7).Check(rules).IsClean.ShouldBeFalse();
+        new HistoryBuilder().Held("b", 5, 6, token: 7, requestedAt: 0).Held("a", 8, 9, token: 6, requestedAt: 0).Check(rules).IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("b", 5, 6, token: 7, requestedAt: 0).Held("a", 8, 9, token: 6, requestedAt: 7).Check(rules).IsClean.ShouldBeFalse();
     }
 
     [Fact]
-    public void Readers_that_asked_at_the_same_time_may_hear_in_any_order() =>
-        new Story().Held("a", 3, 10, 2, asked: 0, @as: HeldAs.Reader).Held("b", 4, 12, 1, asked: 0, @as: HeldAs.Reader).Check().IsClean.ShouldBeTrue();
+    public void Concurrent_readers_can_receive_tokens_in_any_order() =>
+        new HistoryBuilder().Held("a", 3, 10, 2, requestedAt: 0, @as: HeldAs.Reader).Held("b", 4, 12, 1, requestedAt: 0, @as: HeldAs.Reader).Check().IsClean.ShouldBeTrue();
 
     [Fact]
-    public void A_writer_after_readers_has_a_greater_token_than_each() =>
-        new Story().Held("a", 3, 10, 3, @as: HeldAs.Reader, asked: 0).Held("b", 4, 11, 5, @as: HeldAs.Reader, asked: 0)
-            .Held("c", 12, 13, 4, @as: HeldAs.Writer, asked: 0)
-            .OnlyViolation().Sentence.ShouldBe("job was granted with token 4 after it had been granted with 5");
+    public void Writer_must_have_a_greater_token_than_all_previous_readers() =>
+        new HistoryBuilder().Held("a", 3, 10, 3, @as: HeldAs.Reader, requestedAt: 0).Held("b", 4, 11, 5, @as: HeldAs.Reader, requestedAt: 0)
+            .Held("c", 12, 13, 4, @as: HeldAs.Writer, requestedAt: 0)
+            .SingleViolation().Message.ShouldBe("job was granted with token 4 after it had been granted with 5");
 
     [Fact]
-    public void Two_grants_with_one_token_are_a_violation() =>
-        new Story().Held("a", 0, 10, token: 7).Held("b", 20, 30, token: 7).OnlyViolation().Sentence.ShouldBe("2 grants have the token 7 of job");
+    public void Duplicate_token_on_one_lock_is_a_violation() =>
+        new HistoryBuilder().Held("a", 0, 10, token: 7).Held("b", 20, 30, token: 7).SingleViolation().Message.ShouldBe("2 grants have the token 7 of job");
 
     [Fact]
-    public void Two_grants_with_one_lease_id_are_a_violation_on_different_locks_too() =>
-        new Story().Held("a", 0, 10, 1, id: "v1/x").Held("b", 20, 30, 2, of: "other", id: "v1/x")
-            .OnlyViolation().Sentence.ShouldBe("2 grants have the lease id v1/x");
+    public void Duplicate_lease_ID_is_a_violation_even_across_locks() =>
+        new HistoryBuilder().Held("a", 0, 10, 1, id: "v1/x").Held("b", 20, 30, 2, lockName: "other", id: "v1/x")
+            .SingleViolation().Message.ShouldBe("2 grants have the lease id v1/x");
 
     [Fact]
-    public void An_equal_token_on_two_locks_is_clean() =>
-        new Story().Held("a", 0, 10, 7, of: "one").Held("b", 20, 30, 7, of: "two").Check().IsClean.ShouldBeTrue();
+    public void Equal_tokens_on_different_locks_are_not_a_violation() =>
+        new HistoryBuilder().Held("a", 0, 10, 7, lockName: "one").Held("b", 20, 30, 7, lockName: "two").Check().IsClean.ShouldBeTrue();
 }

@@ -1,4 +1,4 @@
-using static RedisLocking.FaultTests.Histories.Story;
+using static RedisLocking.FaultTests.Histories.HistoryBuilder;
 
 namespace RedisLocking.FaultTests.Histories;
 
@@ -11,9 +11,9 @@ public sealed class RandomHistoryTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_right_history_is_clean(int seed)
+    public void Random_valid_history_has_no_violations(int seed)
     {
-        var verdict = HistoryChecker.Check(MakeStory(new Random(seed)));
+        var verdict = HistoryChecker.Check(CreateHistory(new Random(seed)));
 
         verdict.Violations.ShouldBeEmpty();
         verdict.Counts.Grants.ShouldBe(Leases);
@@ -21,7 +21,7 @@ public sealed class RandomHistoryTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_release_that_came_too_late_is_found(int seed) => Broken(seed, (events, random) =>
+    public void Checker_detects_a_late_release(int seed) => CheckCorrupted(seed, (events, random) =>
     {
         // Simulate the next caller acquiring the lock before this release.
         var at = random.Next(Leases - 1);
@@ -31,7 +31,7 @@ public sealed class RandomHistoryTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_token_that_fell_is_found(int seed) => Broken(seed, (events, random) =>
+    public void Checker_detects_a_decreasing_token(int seed) => CheckCorrupted(seed, (events, random) =>
         Replace(
             events,
             events.OfType<Granted>().ElementAt(random.Next(1, Leases)),
@@ -39,39 +39,39 @@ public sealed class RandomHistoryTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void An_answer_that_never_came_is_found(int seed) => Broken(seed, (events, random) =>
+    public void Checker_detects_an_attempt_that_never_completes(int seed) => CheckCorrupted(seed, (events, random) =>
     {
-        var silent = events.OfType<Asked>().ElementAt(random.Next(Leases / 2));
-        var others = events.Where(one => (one as AskEvent)?.Ask != silent.Ask);
+        var silent = events.OfType<Requested>().ElementAt(random.Next(Leases / 2));
+        var others = events.Where(historyEvent => (historyEvent as AttemptEvent)?.AttemptId != silent.AttemptId);
         return [.. others, silent with { Wait = Ms(20) }];
     }).ShouldContain("every wait ends");
 
-    private static IEnumerable<string> Broken(int seed, Func<IReadOnlyList<HistoryEvent>, Random, IReadOnlyList<HistoryEvent>> spoil)
+    private static IEnumerable<string> CheckCorrupted(int seed, Func<IReadOnlyList<HistoryEvent>, Random, IReadOnlyList<HistoryEvent>> corrupt)
     {
         var random = new Random(seed);
-        var events = spoil(MakeStory(random), random);
-        return HistoryChecker.Check(events, new CampaignRules { Patience = Ms(20) }).Violations.Select(violation => violation.Check);
+        var events = corrupt(CreateHistory(random), random);
+        return HistoryChecker.Check(events, new CampaignRules { WaitTolerance = Ms(20) }).Violations.Select(violation => violation.Check);
     }
 
     private static IReadOnlyList<HistoryEvent> Replace<T>(IReadOnlyList<HistoryEvent> events, T old, Func<T, T> change)
-        where T : HistoryEvent => [.. events.Select(one => ReferenceEquals(one, old) ? change(old) : one)];
+        where T : HistoryEvent => [.. events.Select(historyEvent => ReferenceEquals(historyEvent, old) ? change(old) : historyEvent)];
 
     // Redis grants the lock to one caller at a time. Each caller requests it beforehand and receives it slightly later.
-    private static IReadOnlyList<HistoryEvent> MakeStory(Random random)
+    private static IReadOnlyList<HistoryEvent> CreateHistory(Random random)
     {
-        var story = new Story();
+        var builder = new HistoryBuilder();
         var redis = 0.0;
         for (var token = 1; token <= Leases; token++)
         {
-            var asked = redis - (random.NextDouble() * 20) - 1;
+            var requested = redis - (random.NextDouble() * 20) - 1;
             var granted = redis + random.NextDouble();
-            var heard = granted + random.NextDouble();
-            var releasing = heard + 0.1 + (random.NextDouble() * 5);
+            var received = granted + random.NextDouble();
+            var releasing = received + 0.1 + (random.NextDouble() * 5);
             var outcome = random.Next(10) == 0 ? ReleaseOutcome.Unknown : ReleaseOutcome.Ours;
-            story.Held($"p{random.Next(5)}", heard, releasing, token, asked, outcome: outcome);
+            builder.Held($"p{random.Next(5)}", received, releasing, token, requested, outcome: outcome);
             redis = releasing + random.NextDouble();
         }
 
-        return story.Events;
+        return builder.Events;
     }
 }

@@ -5,5 +5,5 @@ internal sealed record Verdict(HistoryCounts Counts, IReadOnlyList<Violation> Vi
 {
     public bool IsClean => Violations.Count == 0;
 
-    public override string ToString() => string.Join(Environment.NewLine, [Counts.ToString(), .. Violations.Select(one => one.ToString())]);
+    public override string ToString() => string.Join(Environment.NewLine, [Counts.ToString(), .. Violations.Select(violation => violation.ToString())]);
 }

@@ -1,17 +1,17 @@
-using static RedisLocking.FaultTests.Histories.Story;
+using static RedisLocking.FaultTests.Histories.HistoryBuilder;
 
 namespace RedisLocking.FaultTests.Histories;
 
 public sealed class VerdictTests
 {
     [Fact]
-    public void Everything_is_counted() =>
-        new Story()
+    public void Verdict_counts_all_event_types() =>
+        new HistoryBuilder()
             .Held("a", 0, 10, token: 1)
             .Held("a", 11, 20, token: 2, outcome: ReleaseOutcome.Unknown)
-            .AskedFor("b", 0, 0, ask => new Refused(Ms(2), "b", ask))
-            .AskedFor("b", 3, 0, ask => new Unavailable(Ms(4), "b", ask))
-            .Granted("c", 30, token: 3, ask => new Lost(Ms(31), "c", ask))
+            .Attempt("b", 0, 0, attemptId => new Refused(Ms(2), "b", attemptId))
+            .Attempt("b", 3, 0, attemptId => new Unavailable(Ms(4), "b", attemptId))
+            .Granted("c", 30, token: 3, attemptId => new Lost(Ms(31), "c", attemptId))
             .Writes("a", 5, 1, WriteOutcome.Accepted)
             .Then(new Fault(Ms(3), "redis", "SIGKILL", Ms(3)))
             .Check().ToString().ShouldBe(
@@ -19,10 +19,10 @@ public sealed class VerdictTests
                 "faults: 1 SIGKILL; 0 documented double holds");
 
     [Fact]
-    public void A_violation_reads_as_its_events_in_the_order_of_the_clock()
+    public void Violation_lists_its_events_in_chronological_order()
     {
-        var lines = new Story().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12)))
-            .OnlyViolation().ToString().Split(Environment.NewLine);
+        var lines = new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12)))
+            .SingleViolation().ToString().Split(Environment.NewLine);
 
         lines[0].ShouldBe("one holder at a time: a and b held job at once, and no fault explains it");
         lines[1].ShouldBe("        -1.000 ms  a: asked 1 for job as mutex, ready to wait 1000 ms");
@@ -31,16 +31,16 @@ public sealed class VerdictTests
     }
 
     [Fact]
-    public void The_server_s_time_is_shown_where_it_is_known() =>
-        (new Ended(Ms(1), "a") { ServerTime = DateTimeOffset.UnixEpoch }).ToString().ShouldBe("       1.000 ms  a: ended (Redis 00:00:00.000000)");
+    public void Event_includes_the_server_time_if_it_is_known() =>
+        (new Exited(Ms(1), "a") { ServerTime = DateTimeOffset.UnixEpoch }).ToString().ShouldBe("       1.000 ms  a: ended (Redis 00:00:00.000000)");
 
     [Fact]
-    public void A_record_that_contradicts_itself_is_no_verdict()
+    public void Inconsistent_history_throws()
     {
-        Should.Throw<InvalidDataException>(() => new Story().Then(new Refused(Ms(1), "a", 1)).Check());
-        Should.Throw<InvalidDataException>(() => new Story().AskedFor("a", 0, 0, ask => new Kept(Ms(1), "a", ask)).Check());
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Then(new Refused(Ms(1), "a", 1)).Check());
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new StillHeld(Ms(1), "a", attemptId)).Check());
         Should.Throw<InvalidDataException>(
-            () => new Story().AskedFor("a", 0, 0, ask => new Refused(Ms(1), "a", ask), ask => new Refused(Ms(2), "a", ask)).Check());
-        Should.Throw<InvalidDataException>(() => new Story().AskedFor("a", 0, 0, ask => new Asked(Ms(1), "a", ask, "job", HeldAs.Mutex, Ms(0))).Check());
+            () => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId), attemptId => new Refused(Ms(2), "a", attemptId)).Check());
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Requested(Ms(1), "a", attemptId, "job", HeldAs.Mutex, Ms(0))).Check());
     }
 }

@@ -9,38 +9,38 @@ public sealed class LostFromReplyTests
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task A_Lost_that_counts_from_the_reply_is_found() =>
+    public async Task Checker_detects_a_lease_deadline_that_is_measured_from_the_reply() =>
         (await RunAsync(granted => _ => Clock.Now < granted + Ttl)).ShouldBe(["one holder at a time"]);
 
     [Fact]
-    public async Task The_same_run_is_clean_when_the_lease_is_asked() => (await RunAsync(_ => null)).ShouldBeEmpty();
+    public async Task Delayed_reply_causes_no_violation_with_the_real_lease_deadline() => (await RunAsync(_ => null)).ShouldBeEmpty();
 
     // The reply is delayed by one second and later requests are held, so the lease expires in Redis one TTL after it was granted.
-    private static async Task<IEnumerable<string>> RunAsync(Func<TimeSpan, Func<ILockLease, bool>?> believes)
+    private static async Task<IEnumerable<string>> RunAsync(Func<TimeSpan, Func<ILockLease, bool>?> createIsHeld)
     {
         await using var run = await SeededRun.StartAsync(Ttl);
         await using var a = run.OpenBehindNetwork();
         await using var b = run.OpenDirectly();
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
         run.Network.HoldReplies();
-        var asking = run.AskAsync("a", a, TimeSpan.Zero);
+        var acquiring = run.TryAcquireAsync("a", a, TimeSpan.Zero);
         await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("EXISTS", SeededRun.Key)).Number == 1, "the lock was granted");
         run.Network.HoldRequests();
         await Task.Delay(TimeSpan.FromSeconds(1));
         run.Network.PassReplies();
 
-        var lease = (await asking)!;
+        var lease = (await acquiring)!;
         var granted = Clock.Now;
-        var other = run.AskAsync("b", b, SeededRun.Long);
+        var other = run.TryAcquireAsync("b", b, SeededRun.LongWait);
         for (TimeSpan? heldByTheOther = null; heldByTheOther is null || Clock.Now < heldByTheOther + TimeSpan.FromMilliseconds(300);)
         {
             await Task.Delay(10);
             heldByTheOther ??= other.IsCompleted ? Clock.Now : null;
-            run.Look(lease, believes(granted));
+            run.CheckLease(lease, createIsHeld(granted));
         }
 
-        run.Look((await other)!);
+        run.CheckLease((await other)!);
         run.Network.PassRequests();
-        return await run.JudgeAsync();
+        return await run.CheckHistoryAsync();
     }
 }

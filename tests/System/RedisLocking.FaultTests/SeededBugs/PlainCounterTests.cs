@@ -9,20 +9,20 @@ namespace RedisLocking.FaultTests.SeededBugs;
 public sealed class PlainCounterTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_plain_counter_over_a_FLUSHALL_is_found()
+    public async Task Campaign_detects_a_plain_token_counter_after_FLUSHALL()
     {
         var bug = new RequestRewriter("return math.max(number + 1, number == 0 and now + tick + LEAD + 1 or now), nil", "return number + 1, nil");
 
-        var report = await RunAsync("plain counter", () => OneServer.InMemoryAsync(bug));
+        var report = await RunAsync("plain counter", () => SingleServer.InMemoryAsync(bug));
 
         bug.HasRewritten.ShouldBeTrue();
         report.Verdict.Violations.Select(violation => violation.Check).ShouldContain("tokens rise in grant order");
     }
 
     [Fact]
-    public async Task The_same_campaign_is_clean_with_tokens_that_follow_the_clock()
+    public async Task FLUSHALL_causes_no_violation_with_clock_based_tokens()
     {
-        var report = await RunAsync("no plain counter", OneServer.InMemoryAsync);
+        var report = await RunAsync("no plain counter", SingleServer.InMemoryAsync);
 
         report.IsClean.ShouldBeTrue(report.ToString());
     }

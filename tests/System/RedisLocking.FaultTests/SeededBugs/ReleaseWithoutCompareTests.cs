@@ -9,11 +9,11 @@ public sealed class ReleaseWithoutCompareTests
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(4);
 
     [Fact]
-    public async Task A_release_without_compare_is_found() =>
+    public async Task Checker_detects_a_release_that_does_not_compare_the_lease_ID() =>
         (await RunAsync(new RequestRewriter("if holder == id then", "if holder then"))).ShouldBe(["one holder at a time"]);
 
     [Fact]
-    public async Task The_same_run_is_clean_with_the_compare() => (await RunAsync(bug: null)).ShouldBeEmpty();
+    public async Task Delayed_release_causes_no_violation_with_the_unmodified_script() => (await RunAsync(bug: null)).ShouldBeEmpty();
 
     private static async Task<IEnumerable<string>> RunAsync(RequestRewriter? bug)
     {
@@ -22,21 +22,21 @@ public sealed class ReleaseWithoutCompareTests
         await using var b = run.OpenDirectly();
         await using var c = run.OpenDirectly();
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
-        var late = (await run.AskAsync("a", a, TimeSpan.Zero))!;
+        var late = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
         run.Network.HoldRequests();
         var releasing = run.ReleaseAsync(late);
-        var second = (await run.AskAsync("b", b, SeededRun.Long))!;
+        var second = (await run.TryAcquireAsync("b", b, SeededRun.LongWait))!;
 
         // Wait for the renewal that immediately follows a handoff. If it ran after the deletion, it would detect the loss.
         await Task.Delay(TimeSpan.FromMilliseconds(300));
         run.Network.PassRequests();
         await releasing;
 
-        var third = await run.AskAsync("c", c, TimeSpan.Zero);
+        var third = await run.TryAcquireAsync("c", c, TimeSpan.Zero);
         await Task.Delay(5);
         if (third is not null)
-            run.Look(third);
-        run.Look(second);
-        return await run.JudgeAsync();
+            run.CheckLease(third);
+        run.CheckLease(second);
+        return await run.CheckHistoryAsync();
     }
 }

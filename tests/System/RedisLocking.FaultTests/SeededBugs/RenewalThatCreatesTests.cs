@@ -9,7 +9,7 @@ public sealed class RenewalThatCreatesTests
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public async Task A_renewal_that_re_creates_the_key_is_found()
+    public async Task Checker_detects_a_renewal_that_recreates_the_key()
     {
         var bug = new RequestRewriter("    replies = replies or {}\n    replies[i] = 0\n", "    call('SET', KEYS[i], ARGV[1 + i], 'PX', ttl)\n");
 
@@ -17,7 +17,7 @@ public sealed class RenewalThatCreatesTests
     }
 
     [Fact]
-    public async Task The_same_run_is_clean_with_the_renewal_that_only_renews() => (await RunAsync(bug: null)).ShouldBeEmpty();
+    public async Task Deleted_key_causes_no_violation_with_the_unmodified_renewal_script() => (await RunAsync(bug: null)).ShouldBeEmpty();
 
     // Run beyond the documented window in which the first holder might not have detected the deletion.
     private static async Task<IEnumerable<string>> RunAsync(RequestRewriter? bug)
@@ -25,16 +25,16 @@ public sealed class RenewalThatCreatesTests
         await using var run = await SeededRun.StartAsync(Ttl, bug);
         await using var a = run.OpenBehindNetwork();
         await using var b = run.OpenBehindNetwork();
-        var first = (await run.AskAsync("a", a, TimeSpan.Zero))!;
+        var first = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
         await run.DeleteAsync();
-        var second = (await run.AskAsync("b", b, TimeSpan.Zero))!;
-        for (var began = Clock.Now; Clock.Now < began + (Ttl * 3);)
+        var second = (await run.TryAcquireAsync("b", b, TimeSpan.Zero))!;
+        for (var started = Clock.Now; Clock.Now < started + (Ttl * 3);)
         {
             await Task.Delay(10);
-            run.Look(first);
-            run.Look(second);
+            run.CheckLease(first);
+            run.CheckLease(second);
         }
 
-        return await run.JudgeAsync();
+        return await run.CheckHistoryAsync();
     }
 }

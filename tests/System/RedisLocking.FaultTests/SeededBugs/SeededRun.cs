@@ -12,11 +12,11 @@ internal sealed class SeededRun : IAsyncDisposable
     private const string Name = "job";
 
     private readonly List<HistoryEvent> _events = [];
-    private readonly Dictionary<ILockLease, (string Process, int Ask)> _asks = [];
-    private readonly List<Window> _windows = [];
+    private readonly Dictionary<ILockLease, (string Process, int AttemptId)> _attempts = [];
+    private readonly List<FaultWindow> _windows = [];
     private readonly TimeSpan _ttl;
     private readonly RequestRewriter? _bug;
-    private int _asked;
+    private int _lastAttemptId;
 
     private SeededRun(RedisServer server, TimeSpan ttl, RequestRewriter? bug)
     {
@@ -27,7 +27,7 @@ internal sealed class SeededRun : IAsyncDisposable
     }
 
     /// <summary>Gets the wait time for an acquisition that is expected to succeed.</summary>
-    public static TimeSpan Long { get; } = TimeSpan.FromSeconds(50);
+    public static TimeSpan LongWait { get; } = TimeSpan.FromSeconds(50);
 
     public RedisServer Server { get; }
 
@@ -41,10 +41,10 @@ internal sealed class SeededRun : IAsyncDisposable
     public RedisLockProvider OpenDirectly() => Open(Server.Endpoint);
 
     /// <summary>Attempts to acquire the lock for a simulated process, and records the result.</summary>
-    public async Task<ILockLease?> AskAsync(string process, RedisLockProvider locks, TimeSpan wait)
+    public async Task<ILockLease?> TryAcquireAsync(string process, RedisLockProvider locks, TimeSpan wait)
     {
-        var ask = ++_asked;
-        _events.Add(new Asked(Clock.Now, process, ask, Name, HeldAs.Mutex, wait));
+        var attemptId = ++_lastAttemptId;
+        _events.Add(new Requested(Clock.Now, process, attemptId, Name, HeldAs.Mutex, wait));
         ILockLease? lease;
         try
         {
@@ -52,36 +52,36 @@ internal sealed class SeededRun : IAsyncDisposable
         }
         catch (LockUnavailableException)
         {
-            _events.Add(new Unavailable(Clock.Now, process, ask));
+            _events.Add(new Unavailable(Clock.Now, process, attemptId));
             return null;
         }
 
         if (lease is null)
         {
-            _events.Add(new Refused(Clock.Now, process, ask));
+            _events.Add(new Refused(Clock.Now, process, attemptId));
             return null;
         }
 
-        _asks.Add(lease, (process, ask));
-        _events.Add(new Granted(Clock.Now, process, ask, lease.LeaseId, lease.FencingToken.Value));
+        _attempts.Add(lease, (process, attemptId));
+        _events.Add(new Granted(Clock.Now, process, attemptId, lease.LeaseId, lease.FencingToken.Value));
         return lease;
     }
 
     /// <summary>Records that the lease is held if the holder considers it valid. By default, the lease itself is checked.</summary>
-    public void Look(ILockLease lease, Func<ILockLease, bool>? believes = null)
+    public void CheckLease(ILockLease lease, Func<ILockLease, bool>? isHeld = null)
     {
         var at = Clock.Now;
-        if ((believes ?? IsHeld)(lease))
-            _events.Add(new Kept(at, _asks[lease].Process, _asks[lease].Ask));
+        if ((isHeld ?? IsHeld)(lease))
+            _events.Add(new StillHeld(at, _attempts[lease].Process, _attempts[lease].AttemptId));
     }
 
     /// <summary>Releases the lease and records the result.</summary>
     public async Task ReleaseAsync(ILockLease lease)
     {
-        var (process, ask) = _asks[lease];
-        _events.Add(new Releasing(Clock.Now, process, ask));
+        var (process, attemptId) = _attempts[lease];
+        _events.Add(new Releasing(Clock.Now, process, attemptId));
         var wasOurs = await lease.ReleaseAsync().WithPatience();
-        _events.Add(new Released(Clock.Now, process, ask, wasOurs ? ReleaseOutcome.Ours : ReleaseOutcome.NotOurs));
+        _events.Add(new Released(Clock.Now, process, attemptId, wasOurs ? ReleaseOutcome.Ours : ReleaseOutcome.NotOurs));
     }
 
     /// <summary>Deletes the lock, which allows overlapping holders for one TTL.</summary>
@@ -90,19 +90,19 @@ internal sealed class SeededRun : IAsyncDisposable
         var at = Clock.Now;
         await Server.CliAsync("DEL", Key);
         _events.Add(new Fault(at, Key, "DEL", Clock.Now));
-        _windows.Add(new Window(at, Clock.Now + _ttl, "the key is deleted"));
+        _windows.Add(new FaultWindow(at, Clock.Now + _ttl, "the key is deleted"));
     }
 
     /// <summary>Checks the history and returns the names of the checks that failed.</summary>
-    /// <param name="isOver">Whether all leases have been released, so no keys can remain.</param>
-    public async Task<IEnumerable<string>> JudgeAsync(bool isOver = false)
+    /// <param name="expectNoKeys">Whether all leases have been released, so no keys can remain.</param>
+    public async Task<IEnumerable<string>> CheckHistoryAsync(bool expectNoKeys = false)
     {
         // Dispose the leases first, because closing a provider waits for its holders.
-        foreach (var lease in _asks.Keys)
+        foreach (var lease in _attempts.Keys)
             await lease.DisposeAsync();
         if (_bug is not null)
             _bug.HasRewritten.ShouldBeTrue();
-        IReadOnlyList<string> keys = isOver ? [.. (await Server.CliAsync("KEYS", "*")).Texts.Select(key => key!)] : [];
+        IReadOnlyList<string> keys = expectNoKeys ? [.. (await Server.CliAsync("KEYS", "*")).Texts.Select(key => key!)] : [];
         return HistoryChecker.Check(_events, new CampaignRules { Windows = _windows, KeysAtEnd = keys })
             .Violations.Select(violation => violation.Check).Distinct();
     }

@@ -8,14 +8,14 @@ namespace RedisLocking.FaultTests.Timelines;
 /// <summary>Lays out the SVG elements of a timeline.</summary>
 internal sealed class Picture
 {
-    private const double Width = 1400, Left = 260, Right = 20, Top = 84, LaneHeight = 26, Bar = 14, Thinnest = 1.5;
-    private const int LongestText = 40, LongestTitle = 120;
+    private const double Width = 1400, Left = 260, Right = 20, Top = 84, LaneHeight = 26, Bar = 14, MinWidth = 1.5;
+    private const int MaxTextLength = 40, MaxTitleLength = 120;
 
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     private readonly History _history;
     private readonly Dictionary<Lane, int> _lanes;
-    private readonly Dictionary<(string Process, int Ask), Lane> _lanesOfLeases;
+    private readonly Dictionary<(string Process, int AttemptId), Lane> _lanesOfLeases;
     private readonly TimeSpan _begin;
     private readonly double _scale;
 
@@ -23,7 +23,7 @@ internal sealed class Picture
     {
         _history = history;
         _lanes = lanes.Index().ToDictionary(lane => lane.Item, lane => lane.Index);
-        _lanesOfLeases = history.Leases.ToDictionary(lease => (lease.Asked.Process, lease.Asked.Ask), lease => new Lane(lease.Asked.Process, lease.Lock));
+        _lanesOfLeases = history.Leases.ToDictionary(lease => (lease.Request.Process, lease.Request.AttemptId), lease => new Lane(lease.Request.Process, lease.Lock));
         _begin = history.Events is [var first, ..] ? first.At : TimeSpan.Zero;
         var length = (history.End - _begin).TotalMilliseconds;
         _scale = length > 0 ? (Width - Left - Right) / length : 0;
@@ -31,7 +31,7 @@ internal sealed class Picture
 
     private double Bottom => Top + (_lanes.Count * LaneHeight);
 
-    public XElement Draw(string title, IReadOnlyList<Mark> marks, int leftOut) =>
+    public XElement Draw(string title, IReadOnlyList<Mark> marks, int omitted) =>
         new(
             Svg + "svg",
             new XAttribute("width", Number(Width)),
@@ -39,65 +39,65 @@ internal sealed class Picture
             new XAttribute("font-family", "sans-serif"),
             new XAttribute("font-size", "11"),
             Rect("background", "#ffffff", 0, 0, Width, Bottom + 50),
-            Text(10, 20, Short(title, LongestTitle)),
-            Look.All.Select(Legend),
-            _history.Events.OfType<Fault>().Take(Timeline.MostMarks).Select(FaultBand),
-            _lanes.Select(lane => Text(10, Y(lane.Value) + 12, $"{Short(lane.Key.Process)}  {Short(lane.Key.Lock)}")),
+            Text(10, 20, Truncate(title, MaxTitleLength)),
+            MarkStyle.All.Select(Legend),
+            _history.Events.OfType<Fault>().Take(Timeline.MaxMarks).Select(FaultBand),
+            _lanes.Select(lane => Text(10, Y(lane.Value) + 12, $"{Truncate(lane.Key.Process)}  {Truncate(lane.Key.Lock)}")),
             marks.Select(Draw),
-            _history.Events.OfType<Lost>().Take(Timeline.MostMarks).Select(LossMark),
+            _history.Events.OfType<Lost>().Take(Timeline.MaxMarks).Select(LossMark),
             Enumerable.Range(0, 6).Select(Tick),
-            leftOut > 0 ? Text(10, Bottom + 40, $"{leftOut} waits and holds are left out") : null);
+            omitted > 0 ? Text(10, Bottom + 40, $"{omitted} waits and holds are left out") : null);
 
-    private static XElement Legend(Look look, int index) =>
+    private static XElement Legend(MarkStyle style, int index) =>
         new(
             Svg + "g",
-            Rect("legend", look.Colour, 10 + (index * 200), 40, Bar, Bar),
-            Text(30 + (index * 200), 51, look.Legend));
+            Rect("legend", style.Color, 10 + (index * 200), 40, Bar, Bar),
+            Text(30 + (index * 200), 51, style.Legend));
 
-    private static XElement Rect(string kind, string colour, double x, double y, double width, double height, string? hint = null) =>
+    private static XElement Rect(string kind, string color, double x, double y, double width, double height, string? hint = null) =>
         new(
             Svg + "rect",
             new XAttribute("class", kind),
-            new XAttribute("fill", colour),
+            new XAttribute("fill", color),
             new XAttribute("x", Number(x)),
             new XAttribute("y", Number(y)),
             new XAttribute("width", Number(width)),
             new XAttribute("height", Number(height)),
-            hint is null ? null : new XElement(Svg + "title", Allowed(hint)));
+            hint is null ? null : new XElement(Svg + "title", SanitizeXml(hint)));
 
     private static XElement Text(double x, double y, string text) =>
-        new(Svg + "text", new XAttribute("x", Number(x)), new XAttribute("y", Number(y)), Allowed(text));
+        new(Svg + "text", new XAttribute("x", Number(x)), new XAttribute("y", Number(y)), SanitizeXml(text));
 
     private static double Y(int lane) => Top + (lane * LaneHeight);
 
     private static string Number(double number) => number.ToString("0.##", CultureInfo.InvariantCulture);
 
-    private static string Short(string text, int length = LongestText / 2) => text.Length <= length ? text : text[..(length - 1)] + "…";
+    private static string Truncate(string text, int length = MaxTextLength / 2) => text.Length <= length ? text : text[..(length - 1)] + "…";
 
     // Replaces characters that XML can't represent even when escaped, such as a surrogate whose pair was truncated.
-    private static string Allowed(string text) =>
+    private static string SanitizeXml(string text) =>
         string.Concat(text.EnumerateRunes().Select(rune => rune.IsBmp && !XmlConvert.IsXmlChar((char)rune.Value) ? "\uFFFD" : rune.ToString()));
 
-    private static string Hint(IEnumerable<HistoryEvent> events) => string.Join('\n', events.Select(one => one.ToString()));
+    private static string Hint(IEnumerable<HistoryEvent> events) => string.Join('\n', events.Select(historyEvent => historyEvent.ToString()));
 
     private XElement Draw(Mark mark)
     {
-        var isWait = mark.Look == Look.Wait || mark.Look == Look.WaitInVain;
+        var isWait = mark.Style == MarkStyle.Wait || mark.Style == MarkStyle.FailedWait;
         var height = isWait ? Bar / 3 : Bar;
         var y = Y(_lanes[mark.Lane]) + ((Bar - height) / 2);
-        return Rect(mark.Look.Class, mark.Look.Colour, X(mark.From), y, Wide(mark.From, mark.Until), height, Hint(mark.Events));
+        return Rect(mark.Style.Class, mark.Style.Color, X(mark.From), y, GetWidth(mark.From, mark.Until), height, Hint(mark.Events));
     }
 
     private XElement FaultBand(Fault fault)
     {
-        var band = Rect(Look.Fault.Class, Look.Fault.Colour, X(fault.At), Top - 18, Wide(fault.At, fault.Until), Bottom - Top + 18, fault.ToString());
+        var band = Rect(MarkStyle.Fault.Class, MarkStyle.Fault.Color, X(fault.At), Top - 18, GetWidth(fault.At, fault.Until), Bottom - Top + 18, fault.ToString());
         band.Add(new XAttribute("fill-opacity", "0.3"));
         return band;
     }
 
     private XElement? LossMark(Lost lost) =>
-        _lanes.TryGetValue(_lanesOfLeases[(lost.Process, lost.Ask)], out var index)
-            ? Rect(Look.Lost.Class, Look.Lost.Colour, X(lost.At), Y(index) - 2, 3, Bar + 4, lost.ToString())
+        _lanes.TryGetValue(_lanesOfLeases[(lost.Process, lost.AttemptId)], out var index)
+            ? Rect(MarkStyle.Lost.Class, MarkStyle.Lost.Color, X(lost.At), Y(index) - 2, 3, Bar + 4, lost.ToString())
             : null;
 
     private XElement Tick(int fifth)
@@ -108,5 +108,5 @@ internal sealed class Picture
 
     private double X(TimeSpan at) => Left + (Math.Clamp((at - _begin).TotalMilliseconds, 0, (_history.End - _begin).TotalMilliseconds) * _scale);
 
-    private double Wide(TimeSpan from, TimeSpan until) => Math.Max(Thinnest, X(until) - X(from));
+    private double GetWidth(TimeSpan from, TimeSpan until) => Math.Max(MinWidth, X(until) - X(from));
 }

@@ -10,18 +10,18 @@ namespace RedisLocking.FaultTests.Timelines;
 internal static class Timeline
 {
     /// <summary>The maximum number of lanes. Later lanes are omitted, because a timeline shows an excerpt or an overview.</summary>
-    public const int MostLanes = 60;
+    public const int MaxLanes = 60;
 
     /// <summary>The maximum number of marks. Later marks are omitted.</summary>
-    public const int MostMarks = 4_000;
+    public const int MaxMarks = 4_000;
 
     public static string Draw(string title, IEnumerable<HistoryEvent> events)
     {
         var history = new History(events);
-        var marks = Mark.AllOf(history);
-        var lanes = marks.Select(mark => mark.Lane).Distinct().Take(MostLanes).ToList();
-        var drawn = marks.Where(mark => lanes.Contains(mark.Lane)).Take(MostMarks).ToList();
+        var marks = Mark.FromHistory(history);
+        var lanes = marks.Select(mark => mark.Lane).Distinct().Take(MaxLanes).ToList();
+        var drawn = marks.Where(mark => lanes.Contains(mark.Lane)).Take(MaxMarks).ToList();
         var picture = new Picture(history, lanes);
-        return picture.Draw(title, drawn, leftOut: marks.Count - drawn.Count).ToString(SaveOptions.None);
+        return picture.Draw(title, drawn, omitted: marks.Count - drawn.Count).ToString(SaveOptions.None);
     }
 }

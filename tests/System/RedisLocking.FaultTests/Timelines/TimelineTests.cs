@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Xml.Linq;
 using RedisLocking.FaultTests.Histories;
-using static RedisLocking.FaultTests.Histories.Story;
+using static RedisLocking.FaultTests.Histories.HistoryBuilder;
 
 namespace RedisLocking.FaultTests.Timelines;
 
@@ -10,10 +10,10 @@ public sealed class TimelineTests
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     [Fact]
-    public void Draw_ExcerptOfAViolation_HasARectPerHoldAndWaitAndFault()
+    public void Timeline_has_a_rectangle_for_each_lease_and_wait_and_fault()
     {
-        var excerpt = new Story().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12)))
-            .OnlyViolation().Excerpt;
+        var excerpt = new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12)))
+            .SingleViolation().Excerpt;
 
         var picture = Draw(excerpt);
 
@@ -23,10 +23,10 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void Draw_Holds_StandInTheirLaneAndAreAsLongAsTheyLasted()
+    public void Timeline_draws_leases_in_their_lanes_with_proportional_widths()
     {
         // The timeline spans from the first request at -1 ms to the last reply at 21 ms.
-        var holds = Rects(Draw(new Story().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), "alone");
+        var holds = Rects(Draw(new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), "alone");
 
         Number(holds[0], "y").ShouldBeLessThan(Number(holds[1], "y"));
         Number(holds[0], "width").ShouldBe(Number(holds[1], "width"), 0.02);
@@ -34,61 +34,61 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void Draw_ProcessAndLock_HaveALaneForEachPair()
+    public void Timeline_has_a_lane_for_each_process_and_lock()
     {
-        var texts = Draw(new Story().Held("a", 0, 1, 1).Held("a", 2, 3, 2).Held("a", 0, 1, 1, of: "other").Held("b", 4, 5, 3).Events)
+        var texts = Draw(new HistoryBuilder().Held("a", 0, 1, 1).Held("a", 2, 3, 2).Held("a", 0, 1, 1, lockName: "other").Held("b", 4, 5, 3).Events)
             .Elements(Svg + "text").Select(text => text.Value);
 
         texts.Where(text => text.Contains("  ")).ShouldBe(["a  job", "a  other", "b  job"]);
     }
 
     [Fact]
-    public void Draw_Legend_NamesEveryLookWithItsColour()
+    public void Timeline_legend_lists_every_style_with_its_color()
     {
         var legend = Draw([]).Elements(Svg + "g")
             .Select(entry => ((string?)entry.Element(Svg + "rect")!.Attribute("fill"), entry.Element(Svg + "text")!.Value));
 
-        legend.ShouldBe(Look.All.Select(look => ((string?)look.Colour, look.Legend)));
+        legend.ShouldBe(MarkStyle.All.Select(style => ((string?)style.Color, style.Legend)));
     }
 
     [Fact]
-    public void Draw_NamesOfAnyCharacters_AreEscapedAndKept()
+    public void Timeline_escapes_special_characters_in_names()
     {
-        var picture = Draw(new Story().Held("<a href='x'>&", 0, 1, 1, of: "\"job\"\u0001\ud800").Events);
+        var picture = Draw(new HistoryBuilder().Held("<a href='x'>&", 0, 1, 1, lockName: "\"job\"\u0001\ud800").Events);
 
         picture.Elements(Svg + "text").ShouldContain(text => text.Value == "<a href='x'>&  \"job\"\uFFFD\uFFFD");
         picture.Descendants(Svg + "a").ShouldBeEmpty();
     }
 
     [Fact]
-    public void Draw_NamesOfAnyLength_AreCut() =>
-        Draw(new Story().Held(new string('p', 500), 0, 1, 1).Events).Elements(Svg + "text").ShouldAllBe(text => text.Value.Length < 100);
+    public void Timeline_truncates_long_names() =>
+        Draw(new HistoryBuilder().Held(new string('p', 500), 0, 1, 1).Events).Elements(Svg + "text").ShouldAllBe(text => text.Value.Length < 100);
 
     [Fact]
-    public void Draw_LossesAndWaitsInVain_AreMarked()
+    public void Timeline_marks_losses_and_failed_waits()
     {
-        var picture = Draw(new Story().Granted("a", 0, 1, ask => new Lost(Ms(5), "a", ask)).AskedFor("b", 0, 3, ask => new Refused(Ms(3), "b", ask)).Events);
+        var picture = Draw(new HistoryBuilder().Granted("a", 0, 1, attemptId => new Lost(Ms(5), "a", attemptId)).Attempt("b", 0, 3, attemptId => new Refused(Ms(3), "b", attemptId)).Events);
 
         Rects(picture, "lost").Count.ShouldBe(1);
         Rects(picture, "in-vain").Count.ShouldBe(1);
     }
 
     [Fact]
-    public void Draw_HistoryOfAnyLength_StaysAPictureAndSaysWhatItLeavesOut()
+    public void Timeline_of_a_long_history_is_limited_and_reports_the_omitted_marks()
     {
-        var story = new Story();
+        var story = new HistoryBuilder();
         for (var number = 0; number < 5_000; number++)
             story.Held($"p{number % 100}", number, number + 1, number);
 
         var picture = Draw(story.Events);
 
         Number(picture, "height").ShouldBeLessThan(2_000);
-        (Rects(picture, "alone").Count + Rects(picture, "wait").Count).ShouldBe(Timeline.MostMarks);
+        (Rects(picture, "alone").Count + Rects(picture, "wait").Count).ShouldBe(Timeline.MaxMarks);
         picture.Elements(Svg + "text").Last().Value.ShouldBe("6000 waits and holds are left out");
     }
 
     [Fact]
-    public void Draw_HistoryOfOneMoment_IsAPicture() => Rects(Draw([new Fault(Ms(5), "redis", "FLUSHALL", Ms(5))]), "fault").Count.ShouldBe(1);
+    public void Timeline_can_show_a_history_of_zero_duration() => Rects(Draw([new Fault(Ms(5), "redis", "FLUSHALL", Ms(5))]), "fault").Count.ShouldBe(1);
 
     private static XElement Draw(IEnumerable<HistoryEvent> events) => XElement.Parse(Timeline.Draw("A title", events));
 

@@ -6,23 +6,23 @@ namespace RedisLocking.FaultTests.Topologies;
 /// <summary>Tests locking behavior that is specific to Redis Cluster, where each lock is stored on the node that owns its slot.</summary>
 public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<ClusterTopology>
 {
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
     private static readonly LeaseOptions Short = new() { Ttl = TimeSpan.FromSeconds(3) };
 
     private RedisCluster Cluster => topology.Cluster;
 
     [Fact]
-    public async Task Locks_of_every_node_are_held_together_and_listed_together()
+    public async Task Locks_on_different_nodes_can_be_acquired_and_listed_together()
     {
         await using var locks = topology.Open();
         var names = await NamePerPrimaryAsync();
 
-        await using (var all = await locks.AllOf([.. names.Select(name => locks.Mutex(name))]).AcquireAsync(Long))
+        await using (var all = await locks.AllOf([.. names.Select(name => locks.Mutex(name))]).AcquireAsync(LongWait))
         {
             all.Parts.Count.ShouldBe(3);
             var listed = new List<string>();
-            await foreach (var one in locks.Administration.ListAllAsync())
-                listed.Add(one.Name.ToString());
+            await foreach (var info in locks.Administration.ListAllAsync())
+                listed.Add(info.Name.ToString());
             names.ShouldBeSubsetOf(listed);
         }
 
@@ -31,13 +31,13 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     }
 
     [Fact]
-    public async Task A_process_is_woken_whichever_node_its_lock_lies_on()
+    public async Task Waiting_process_is_notified_for_a_lock_on_any_node()
     {
         await using var locks = topology.Open();
         await using var worker = await WorkerProcess.StartAsync(Cluster.ConnectionString);
         foreach (var name in await NamePerPrimaryAsync())
         {
-            var lease = await locks.Mutex(name).AcquireAsync(Long);
+            var lease = await locks.Mutex(name).AcquireAsync(LongWait);
             await worker.SendAsync($"acquire {name} 50000 30000");
             await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the process waits");
 
@@ -52,36 +52,36 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     }
 
     [Fact]
-    public async Task A_lease_outlives_the_move_of_its_slot()
+    public async Task Lease_survives_the_migration_of_its_slot()
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
         var slot = await Cluster.SlotOfAsync(name);
         var from = await Cluster.PrimaryOfAsync(slot);
-        var lease = await locks.Mutex(name, Short).AcquireAsync(Long);
+        var lease = await locks.Mutex(name, Short).AcquireAsync(LongWait);
 
         await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
 
         (await Cluster.PrimaryOfAsync(slot)).ShouldNotBe(from);
         await Task.Delay(Short.Ttl!.Value * 1.5);
         lease.ThrowIfLost();
-        (await AskAsync(other, name)).ShouldBeNull();
+        (await TryAcquireAsync(other, name)).ShouldBeNull();
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        await using var next = await AskAsync(other, name);
+        await using var next = await TryAcquireAsync(other, name);
         next!.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
-    public async Task A_detached_lease_and_a_waiter_outlive_the_move_of_their_slot()
+    public async Task Detached_lease_and_waiter_survive_the_migration_of_their_slot()
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
         var slot = await Cluster.SlotOfAsync(name);
         var from = await Cluster.PrimaryOfAsync(slot);
-        var handle = await (await locks.Mutex(name).AcquireAsync(Long)).DetachAsync();
-        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(Long).AsTask());
+        var handle = await (await locks.Mutex(name).AcquireAsync(LongWait)).DetachAsync();
+        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
@@ -93,31 +93,31 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     }
 
     [Fact]
-    public async Task A_lock_whose_slot_moves_is_granted_when_the_move_is_over()
+    public async Task Lock_in_a_migrating_slot_is_acquired_when_the_migration_completes()
     {
         await using var locks = topology.Open();
         var name = NewName();
         var slot = await Cluster.SlotOfAsync(name);
         var from = await Cluster.PrimaryOfAsync(slot);
-        var before = await locks.Mutex(name).AcquireAsync(Long);
+        var before = await locks.Mutex(name).AcquireAsync(LongWait);
         await before.ReleaseAsync();
 
-        var saidBefore = await Cluster.CountTryAgainAsync();
+        var tryAgainCount = await Cluster.CountTryAgainAsync();
 
         // The token counter has moved and the lock key doesn't exist, so both nodes return TRYAGAIN for a script that needs both keys.
         var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
         await migration.MoveKeysAsync();
-        var asking = OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(Long).AsTask());
-        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > saidBefore, "a node returned TRYAGAIN");
-        asking.IsCompleted.ShouldBeFalse();
+        var acquiring = OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(LongWait).AsTask());
+        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > tryAgainCount, "a node returned TRYAGAIN");
+        acquiring.IsCompleted.ShouldBeFalse();
         await migration.FinishAsync();
 
-        await using var lease = await asking.WithPatience();
+        await using var lease = await acquiring.WithPatience();
         lease.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 
     [Fact]
-    public async Task What_is_held_and_waited_for_in_a_slot_that_stands_open_is_released_and_granted_when_the_move_is_over()
+    public async Task Release_and_handoff_in_a_migrating_slot_complete_after_the_migration()
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
@@ -125,8 +125,8 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var slot = await Cluster.SlotOfAsync(name);
         var from = await Cluster.PrimaryOfAsync(slot);
         var before = await Cluster.CountTryAgainAsync();
-        var lease = await locks.Mutex(name).AcquireAsync(Long);
-        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(Long).AsTask());
+        var lease = await locks.Mutex(name).AcquireAsync(LongWait);
+        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         // The lock key has moved but its queue hasn't, and a release needs both.
@@ -148,17 +148,17 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     [InlineData("mutex")]
     [InlineData("writer")]
     [InlineData("semaphore")]
-    public async Task The_only_waiter_keeps_its_place_when_the_lock_is_released_while_its_slot_moves(string kind)
+    public async Task Only_waiter_retains_its_queue_entry_when_the_lock_is_released_during_a_slot_migration(string kind)
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
         var slot = await Cluster.SlotOfAsync(name);
         var from = await Cluster.PrimaryOfAsync(slot);
-        var lease = await Lock(locks).AcquireAsync(Long);
-        var waiting = OutsideOfTheFlow.RunAsync(() => Lock(other).AcquireAsync(Long).AsTask());
+        var lease = await Lock(locks).AcquireAsync(LongWait);
+        var waiting = OutsideOfTheFlow.RunAsync(() => Lock(other).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
-        var place = (await from.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
+        var queueEntry = (await from.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
 
         // All keys are still on the source node. A handoff would delete the queue, after which the node rejects every command for it.
         var before = await Cluster.CountTryAgainAsync();
@@ -170,7 +170,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
 
         (await releasing.WithPatience()).ShouldBeTrue();
         await using var next = await waiting.WithPatience();
-        next.LeaseId.ShouldBe(place);
+        next.LeaseId.ShouldBe(queueEntry);
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
 
         IDistributedLock Lock(RedisLockProvider provider) => kind switch
@@ -183,7 +183,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
 
     private static string NewName() => $"n{Guid.NewGuid():N}";
 
-    private static Task<ILockLease?> AskAsync(RedisLockProvider locks, string name) =>
+    private static Task<ILockLease?> TryAcquireAsync(RedisLockProvider locks, string name) =>
         OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask());
 
     private async Task<HashSet<RedisServer>> PrimariesAsync()

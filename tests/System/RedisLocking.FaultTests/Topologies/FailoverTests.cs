@@ -5,15 +5,15 @@ namespace RedisLocking.FaultTests.Topologies;
 /// <summary>Verifies that holders and waiters continue on the new primary after a planned or unplanned failover.</summary>
 public sealed class FailoverTests
 {
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
     private static readonly LeaseOptions OutlivesTheFailover = new() { Ttl = TimeSpan.FromSeconds(50) };
 
     [Fact]
-    public async Task Sentinels_promote_a_replica_and_what_is_granted_there_has_the_greater_token()
+    public async Task Token_increases_after_Sentinels_promote_a_replica()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.ConnectionString);
-        var before = await locks.Mutex("before").AcquireAsync(Long);
+        var before = await locks.Mutex("before").AcquireAsync(LongWait);
         await before.ReleaseAsync();
 
         await redis.FailoverAsync();
@@ -24,18 +24,18 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_lease_that_was_replicated_outlives_the_failover_by_Sentinels()
+    public async Task Replicated_lease_survives_a_Sentinel_failover()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.ConnectionString);
         await using var other = Topology.Open(redis.ConnectionString);
-        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
 
-        (await RefusedAsync(other, "held")).ShouldBeTrue();
-        await HasFoundThePrimaryAsync(locks);
+        (await IsBusyAsync(other, "held")).ShouldBeTrue();
+        await WaitForReconnectAsync(locks);
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
         await using var next = await AcquireAsync(other, "held");
@@ -43,39 +43,39 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_waiter_is_granted_after_a_failover_by_Sentinels()
+    public async Task Waiter_acquires_the_lock_after_a_Sentinel_failover()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.ConnectionString);
         await using var other = Topology.Open(redis.ConnectionString);
-        var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
         var waiting = OutsideOfTheFlow.RunAsync(() => AcquireAsync(other, "awaited"));
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
 
-        await HasFoundThePrimaryAsync(locks);
+        await WaitForReconnectAsync(locks);
         (await lease.ReleaseAsync()).ShouldBeTrue();
         await using var next = await waiting.WithPatience();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
-    public async Task A_lease_that_was_replicated_outlives_a_primary_of_a_Cluster()
+    public async Task Replicated_lease_survives_the_failure_of_a_cluster_primary()
     {
         await using var cluster = await RedisCluster.StartAsync();
         await using var locks = Topology.Open(cluster.ConnectionString);
         await using var other = Topology.Open(cluster.ConnectionString);
-        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
         var primary = await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("held"));
         await primary.CliAsync("WAIT", "1", "30000");
 
         var promoted = await cluster.FailoverAsync(primary);
 
-        (await RefusedAsync(other, "held")).ShouldBeTrue();
-        await HasFoundThePrimaryAsync(locks, await NameOnAsync(cluster, promoted));
-        await HasFoundThePrimaryAsync(locks);
+        (await IsBusyAsync(other, "held")).ShouldBeTrue();
+        await WaitForReconnectAsync(locks, await FindNameOnNodeAsync(cluster, promoted));
+        await WaitForReconnectAsync(locks);
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
         await using var next = await AcquireAsync(other, "held");
@@ -83,35 +83,35 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_lease_and_a_waiter_outlive_a_primary_of_a_Cluster_that_gives_way()
+    public async Task Lease_and_waiter_survive_a_planned_cluster_failover()
     {
         await using var cluster = await RedisCluster.StartAsync();
         await using var locks = Topology.Open(cluster.ConnectionString);
         await using var other = Topology.Open(cluster.ConnectionString);
-        var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
         var waiting = OutsideOfTheFlow.RunAsync(() => AcquireAsync(other, "awaited"));
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
 
         var promoted = await cluster.SwitchOverAsync(await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("awaited")));
 
-        await HasFoundThePrimaryAsync(locks, await NameOnAsync(cluster, promoted));
+        await WaitForReconnectAsync(locks, await FindNameOnNodeAsync(cluster, promoted));
         (await lease.ReleaseAsync()).ShouldBeTrue();
         await using var next = await waiting.WithPatience();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
-    public async Task A_lease_outlives_a_restart_with_the_data()
+    public async Task Lease_survives_a_restart_with_persistence()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = Topology.Open(server.ConnectionString);
         await using var other = Topology.Open(server.ConnectionString);
-        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
 
         await server.RestartAsync();
 
-        (await RefusedAsync(other, "held")).ShouldBeTrue();
-        await HasFoundThePrimaryAsync(locks);
+        (await IsBusyAsync(other, "held")).ShouldBeTrue();
+        await WaitForReconnectAsync(locks);
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
     }
@@ -120,19 +120,19 @@ public sealed class FailoverTests
     {
         ILockLease? lease = null;
         await Eventually.BecomesTrueAsync(
-            async () => (lease = await AvailableAsync(() => locks.Mutex(name).TryAcquireAsync(Long).AsTask())) is not null,
+            async () => (lease = await NullIfUnavailableAsync(() => locks.Mutex(name).TryAcquireAsync(LongWait).AsTask())) is not null,
             "the lock is granted",
-            Long);
+            LongWait);
         return lease!;
     }
 
     // Waits until the provider has reconnected, because a release is unconfirmed if its connection fails before the reply.
-    private static async Task HasFoundThePrimaryAsync(RedisLockProvider locks, string probe = "probe")
+    private static async Task WaitForReconnectAsync(RedisLockProvider locks, string probe = "probe")
     {
         await using var lease = await OutsideOfTheFlow.RunAsync(() => AcquireAsync(locks, probe));
     }
 
-    private static async Task<string> NameOnAsync(RedisCluster cluster, RedisServer node)
+    private static async Task<string> FindNameOnNodeAsync(RedisCluster cluster, RedisServer node)
     {
         for (var number = 0; ; number++)
         {
@@ -143,7 +143,7 @@ public sealed class FailoverTests
     }
 
     // Retries while the client reports that the lock is unavailable, because it hasn't found the new primary yet.
-    private static async Task<bool> RefusedAsync(RedisLockProvider locks, string name)
+    private static async Task<bool> IsBusyAsync(RedisLockProvider locks, string name)
     {
         var wasGranted = false;
         await Eventually.BecomesTrueAsync(
@@ -163,12 +163,12 @@ public sealed class FailoverTests
         return !wasGranted;
     }
 
-    private static async Task<T?> AvailableAsync<T>(Func<Task<T?>> ask)
+    private static async Task<T?> NullIfUnavailableAsync<T>(Func<Task<T?>> operation)
         where T : class
     {
         try
         {
-            return await ask();
+            return await operation();
         }
         catch (LockUnavailableException)
         {

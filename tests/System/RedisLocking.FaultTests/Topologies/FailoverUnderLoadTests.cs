@@ -6,20 +6,20 @@ namespace RedisLocking.FaultTests.Topologies;
 /// <summary>Measures how soon a newly promoted primary grants its first lock while clients continuously acquire locks.</summary>
 public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRecoveryTime = TimeSpan.FromSeconds(10);
     private static readonly string[] Names = ["a", "b", "c", "d"];
 
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public async Task The_first_grant_follows_the_promotion_by_Sentinels_at_once(bool sentinelsAreNamed, bool primaryDies)
+    public async Task Locks_are_acquired_promptly_after_a_Sentinel_promotion_under_load(bool usesSentinelEndpoints, bool primaryDies)
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        var connection = sentinelsAreNamed ? redis.SentinelConnectionString : redis.ConnectionString;
-        await using var one = Topology.Open(connection);
+        var connection = usesSentinelEndpoints ? redis.SentinelConnectionString : redis.ConnectionString;
+        await using var locks = Topology.Open(connection);
         await using var other = Topology.Open(connection);
-        await using var clients = new LoopingClients([one, other], Names);
+        await using var clients = new LoopingClients([locks, other], Names);
         await Eventually.BecomesTrueAsync(() => clients.Grants > 50, "locks are granted");
 
         if (primaryDies)
@@ -30,16 +30,16 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         else
             await redis.Sentinels[0].CliAsync("SENTINEL", "FAILOVER", RedisWithSentinels.ServiceName);
         var (promoted, promotedAt) = await promoting.WithPatience();
-        var first = Stopwatch.GetElapsedTime(promotedAt, await FirstGrantAsync(promoted).WaitAsync(Generous));
+        var first = Stopwatch.GetElapsedTime(promotedAt, await FirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime));
 
         var before = clients.Grants;
         await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks continue to be granted");
         await clients.StopAsync();
 
         output.WriteLine(
-            $"{(sentinelsAreNamed ? "Sentinel" : "Server")} endpoints, the primary {(primaryDies ? "dies" : "is demoted")}: "
+            $"{(usesSentinelEndpoints ? "Sentinel" : "Server")} endpoints, the primary {(primaryDies ? "dies" : "is demoted")}: "
             + $"the first grant came {first.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} unavailable");
-        first.ShouldBeLessThan(Generous);
+        first.ShouldBeLessThan(MaxRecoveryTime);
     }
 
     // Only an acquisition can change the fencing token counter on the promoted server.

@@ -6,7 +6,7 @@ namespace RedisLocking.FaultTests.Topologies;
 public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime, IClassFixture<TTopology>
     where TTopology : Topology
 {
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
 
     // Each test uses a unique name, which maps to a random node in a cluster.
     private readonly string _name = $"n{Guid.NewGuid():N}";
@@ -27,18 +27,18 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     }
 
     [Fact]
-    public async Task A_lock_is_refused_to_others_while_it_is_held_and_free_when_it_was_released()
+    public async Task Lock_is_exclusive_while_held_and_available_after_release()
     {
-        var lease = await One.Mutex(_name).AcquireAsync(Long);
-        (await AskAsync(Other.Mutex(_name))).ShouldBeNull();
+        var lease = await One.Mutex(_name).AcquireAsync(LongWait);
+        (await TryAcquireAsync(Other.Mutex(_name))).ShouldBeNull();
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        await using var next = await AskAsync(Other.Mutex(_name));
+        await using var next = await TryAcquireAsync(Other.Mutex(_name));
         next!.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
-    public async Task Two_processes_hand_a_lock_to_and_fro()
+    public async Task Two_providers_alternate_on_a_lock_with_increasing_tokens()
     {
         var tokens = new List<FencingToken>();
         var gate = new Lock();
@@ -53,7 +53,7 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
         {
             for (var time = 0; time < 20; time++)
             {
-                await using var lease = await locks.Mutex(_name).AcquireAsync(Long);
+                await using var lease = await locks.Mutex(_name).AcquireAsync(LongWait);
                 lock (gate)
                     tokens.Add(lease.FencingToken);
             }
@@ -61,9 +61,9 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     }
 
     [Fact]
-    public async Task A_waiter_is_granted_what_the_holder_releases()
+    public async Task Waiter_acquires_the_lock_when_the_holder_releases_it()
     {
-        var lease = await One.Mutex(_name).AcquireAsync(Long);
+        var lease = await One.Mutex(_name).AcquireAsync(LongWait);
         var waiting = WaitAsync(Other.Mutex(_name));
         await Eventually.BecomesTrueAsync(async () => (await One.Administration.FindAsync(_name))?.Waiters == 1, "the other process waits");
 
@@ -74,46 +74,46 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     }
 
     [Fact]
-    public async Task A_lease_lives_longer_than_its_TTL()
+    public async Task Lease_is_renewed_beyond_its_TTL()
     {
-        await using var lease = await One.Mutex(_name, new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).AcquireAsync(Long);
+        await using var lease = await One.Mutex(_name, new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).AcquireAsync(LongWait);
 
         await Task.Delay(TimeSpan.FromSeconds(5));
 
         lease.ThrowIfLost();
-        (await AskAsync(Other.Mutex(_name))).ShouldBeNull();
+        (await TryAcquireAsync(Other.Mutex(_name))).ShouldBeNull();
     }
 
     [Fact]
-    public async Task Readers_share_and_a_writer_is_alone()
+    public async Task Readers_share_the_lock_and_a_writer_is_exclusive()
     {
-        var first = await One.ReadLock(_name).AcquireAsync(Long);
-        var second = await AskAsync(Other.ReadLock(_name));
+        var first = await One.ReadLock(_name).AcquireAsync(LongWait);
+        var second = await TryAcquireAsync(Other.ReadLock(_name));
         var writing = WaitAsync(Other.WriteLock(_name));
         await Eventually.BecomesTrueAsync(async () => (await One.Administration.FindAsync(_name))?.Waiters == 1, "the writer waits");
         await first.ReleaseAsync();
         await second!.ReleaseAsync();
 
         await using var writer = await writing.WithPatience();
-        (await AskAsync(One.ReadLock(_name))).ShouldBeNull();
+        (await TryAcquireAsync(One.ReadLock(_name))).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_semaphore_has_its_permits_and_no_more()
+    public async Task Semaphore_admits_no_more_holders_than_permits()
     {
-        await using var first = await One.Semaphore(_name, 2).AcquireAsync(Long);
-        await using var second = await AskAsync(Other.Semaphore(_name, 2));
+        await using var first = await One.Semaphore(_name, 2).AcquireAsync(LongWait);
+        await using var second = await TryAcquireAsync(Other.Semaphore(_name, 2));
 
         second.ShouldNotBeNull();
-        (await AskAsync(Other.Semaphore(_name, 2))).ShouldBeNull();
+        (await TryAcquireAsync(Other.Semaphore(_name, 2))).ShouldBeNull();
     }
 
     [Fact]
-    public async Task Several_locks_are_taken_together_or_not_at_all()
+    public async Task Multiple_locks_are_acquired_together_or_not_at_all()
     {
         string[] names = [.. Enumerable.Range(0, 8).Select(number => $"{_name}-{number}")];
-        var held = await One.Mutex(names[^1]).AcquireAsync(Long);
-        (await AskAsync(Other.AllOf([.. names.Select(name => Other.Mutex(name))]))).ShouldBeNull();
+        var held = await One.Mutex(names[^1]).AcquireAsync(LongWait);
+        (await TryAcquireAsync(Other.AllOf([.. names.Select(name => Other.Mutex(name))]))).ShouldBeNull();
         (await One.Administration.FindAsync(names[0])).ShouldBeNull();
 
         var waiting = WaitAsync(Other.AllOf([.. names.Select(name => Other.Mutex(name))]));
@@ -124,32 +124,32 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
 
         await using var all = await waiting.WithPatience();
         all.Parts.Count.ShouldBe(names.Length);
-        (await AskAsync(One.Mutex(names[0]))).ShouldBeNull();
+        (await TryAcquireAsync(One.Mutex(names[0]))).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_detached_lease_is_renewed_and_released_by_another_process()
+    public async Task Detached_lease_can_be_renewed_and_released_by_another_provider()
     {
-        var handle = await (await One.Mutex(_name).AcquireAsync(Long)).DetachAsync();
+        var handle = await (await One.Mutex(_name).AcquireAsync(LongWait)).DetachAsync();
 
         var attached = Other.Attach(handle);
         (await attached.RenewAsync()).ShouldBeTrue();
-        (await AskAsync(Other.Mutex(_name))).ShouldBeNull();
+        (await TryAcquireAsync(Other.Mutex(_name))).ShouldBeNull();
         (await attached.ReleaseAsync()).ShouldBeTrue();
 
-        await using var next = await AskAsync(One.Mutex(_name));
+        await using var next = await TryAcquireAsync(One.Mutex(_name));
         next!.FencingToken.ShouldBeGreaterThan(attached.FencingToken);
     }
 
     [Fact]
-    public async Task All_that_is_held_is_listed_and_can_be_taken_away()
+    public async Task Held_locks_are_listed_and_can_be_force_released()
     {
         string[] names = [.. Enumerable.Range(0, 30).Select(number => $"{_name}-{number:00}")];
         var leases = await Task.WhenAll(names.Select(name => WaitAsync(One.Mutex(name))));
 
         var listed = new List<string>();
-        await foreach (var one in Other.Administration.ListAllAsync(_name))
-            listed.Add(one.Name.ToString());
+        await foreach (var info in Other.Administration.ListAllAsync(_name))
+            listed.Add(info.Name.ToString());
         listed.Order(StringComparer.Ordinal).ShouldBe(names);
 
         (await Other.Administration.ForceReleaseAsync(names[0])).ShouldNotBeNull();
@@ -158,7 +158,7 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
             await lease.DisposeAsync();
     }
 
-    protected static Task<ILockLease?> AskAsync(IDistributedLock one) => OutsideOfTheFlow.RunAsync(() => one.TryAcquireAsync(TimeSpan.Zero).AsTask());
+    protected static Task<ILockLease?> TryAcquireAsync(IDistributedLock distributedLock) => OutsideOfTheFlow.RunAsync(() => distributedLock.TryAcquireAsync(TimeSpan.Zero).AsTask());
 
-    protected static Task<ILockLease> WaitAsync(IDistributedLock one) => OutsideOfTheFlow.RunAsync(() => one.AcquireAsync(Long).AsTask());
+    protected static Task<ILockLease> WaitAsync(IDistributedLock distributedLock) => OutsideOfTheFlow.RunAsync(() => distributedLock.AcquireAsync(LongWait).AsTask());
 }

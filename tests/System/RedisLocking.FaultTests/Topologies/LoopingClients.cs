@@ -9,7 +9,7 @@ namespace RedisLocking.FaultTests.Topologies;
 internal sealed class LoopingClients : IAsyncDisposable
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Held = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(2);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
@@ -70,7 +70,7 @@ internal sealed class LoopingClients : IAsyncDisposable
                         _tokens[name].Add(lease.FencingToken);
                 }
 
-                await Task.Delay(Held);
+                await Task.Delay(HoldTime);
                 await lease.ReleaseAsync();
             }
             catch (LockUnavailableException)

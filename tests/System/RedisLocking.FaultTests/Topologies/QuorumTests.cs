@@ -10,12 +10,12 @@ public sealed class QuorumTests(ITestOutputHelper output)
     private const int Processes = 4;
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
     private static readonly string[] Names = ["a", "b", "c"];
 
     [Fact]
     [Tier.Campaign]
-    public async Task Tokens_rise_over_ten_thousand_acquisitions_while_any_two_servers_are_down_or_restart_empty()
+    public async Task Tokens_increase_over_10000_acquisitions_while_any_two_servers_are_down_or_restart_empty()
     {
         var servers = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync()));
         var providers = Enumerable.Range(0, Processes).Select(_ => Open(servers)).ToArray();
@@ -25,20 +25,20 @@ public sealed class QuorumTests(ITestOutputHelper output)
             var last = new ConcurrentDictionary<string, FencingToken>();
             var granted = 0;
             using var done = new CancellationTokenSource();
-            var troubles = TroubleAsync(servers, done.Token);
+            var faults = InjectFaultsAsync(servers, done.Token);
 
-            await Task.WhenAll(providers.SelectMany(locks => Names.Select(name => Task.Run(() => TakeInTurnsAsync(locks, name)))))
+            await Task.WhenAll(providers.SelectMany(locks => Names.Select(name => Task.Run(() => AcquireRepeatedlyAsync(locks, name)))))
                 .WaitAsync(TimeSpan.FromMinutes(10));
 
             await done.CancelAsync();
-            output.WriteLine($"{granted} grants, {await troubles} times two servers were down");
-            (await troubles).ShouldBePositive();
+            output.WriteLine($"{granted} grants, {await faults} times two servers were down");
+            (await faults).ShouldBePositive();
 
-            async Task TakeInTurnsAsync(RedisQuorumLockProvider locks, string name)
+            async Task AcquireRepeatedlyAsync(RedisQuorumLockProvider locks, string name)
             {
                 while (Volatile.Read(ref granted) < Acquisitions)
                 {
-                    await using var lease = await locks.Mutex(name).AcquireAsync(Long);
+                    await using var lease = await locks.Mutex(name).AcquireAsync(LongWait);
 
                     // The lease is exclusive, so the stored token belongs to the previous holder.
                     last.TryGetValue(name, out var before);
@@ -67,7 +67,7 @@ public sealed class QuorumTests(ITestOutputHelper output)
     });
 
     // A server that restarts empty is unavailable during its hold-off, so wait for it to rejoin before injecting the next fault.
-    private static async Task<int> TroubleAsync(RedisServer[] servers, CancellationToken done)
+    private static async Task<int> InjectFaultsAsync(RedisServer[] servers, CancellationToken done)
     {
         var random = new Random(9);
         var times = 0;

@@ -5,33 +5,33 @@ namespace RedisLocking.FaultTests.Topologies;
 /// <summary>Verifies that clients that connect through Sentinels switch to the promoted primary, together with their leases and waiters.</summary>
 public sealed class SentinelFailoverTests
 {
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
     private static readonly LeaseOptions OutlivesTheFailover = new() { Ttl = TimeSpan.FromSeconds(50) };
 
     [Fact]
-    public async Task A_release_after_the_failover_is_answered()
+    public async Task Release_succeeds_after_a_Sentinel_failover()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
-        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
 
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        await using var next = await OutsideOfTheFlow.RunAsync(() => locks.Mutex("held").AcquireAsync(Long).AsTask());
+        await using var next = await OutsideOfTheFlow.RunAsync(() => locks.Mutex("held").AcquireAsync(LongWait).AsTask());
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
-    public async Task A_waiter_is_granted_on_the_new_primary()
+    public async Task Waiter_acquires_the_lock_on_the_new_primary()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         await using var other = Topology.Open(redis.SentinelConnectionString);
-        var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(Long);
-        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex("awaited").AcquireAsync(Long).AsTask());
+        var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
+        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex("awaited").AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
@@ -43,17 +43,17 @@ public sealed class SentinelFailoverTests
     }
 
     [Fact]
-    public async Task A_grant_that_no_replica_had_is_found_lost_and_its_successor_has_the_greater_token()
+    public async Task Unreplicated_lease_is_reported_as_lost_and_its_successor_has_a_greater_token()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         await using var other = Topology.Open(redis.SentinelConnectionString);
-        await (await locks.Mutex("connects").AcquireAsync(Long)).ReleaseAsync();
+        await (await locks.Mutex("connects").AcquireAsync(LongWait)).ReleaseAsync();
         ILockLease lease = null!;
 
-        await redis.FailoverAsync(async () => lease = await locks.Mutex("forgotten", new LeaseOptions { Ttl = TimeSpan.FromSeconds(20) }).AcquireAsync(Long));
+        await redis.FailoverAsync(async () => lease = await locks.Mutex("forgotten", new LeaseOptions { Ttl = TimeSpan.FromSeconds(20) }).AcquireAsync(LongWait));
 
-        await using var next = await OutsideOfTheFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(Long).AsTask());
+        await using var next = await OutsideOfTheFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
         await lease.Lost.CancelledAsync();
         (await lease.ReleaseAsync()).ShouldBeFalse();
@@ -61,41 +61,41 @@ public sealed class SentinelFailoverTests
     }
 
     [Fact]
-    public async Task A_session_goes_on_at_the_new_primary_and_finds_there_which_of_its_locks_no_replica_had()
+    public async Task Session_continues_on_the_new_primary_and_loses_only_its_unreplicated_locks()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         await using var other = Topology.Open(redis.SentinelConnectionString);
         await using var session = await locks.OpenSessionAsync(OutlivesTheFailover.Ttl!.Value);
-        var kept = await session.Mutex("kept").AcquireAsync(Long);
+        var replicated = await session.Mutex("kept").AcquireAsync(LongWait);
         await redis.Primary.CliAsync("WAIT", "2", "30000");
-        ILockLease forgotten = null!;
+        ILockLease unreplicated = null!;
 
-        await redis.FailoverAsync(async () => forgotten = await session.Mutex("forgotten").AcquireAsync(Long));
+        await redis.FailoverAsync(async () => unreplicated = await session.Mutex("forgotten").AcquireAsync(LongWait));
 
-        await forgotten.Lost.CancelledAsync();
-        kept.ThrowIfLost();
+        await unreplicated.Lost.CancelledAsync();
+        replicated.ThrowIfLost();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
         (await OutsideOfTheFlow.RunAsync(() => other.Mutex("kept").TryAcquireAsync().AsTask())).ShouldBeNull();
-        await using var next = await OutsideOfTheFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(Long).AsTask());
-        next.FencingToken.ShouldBeGreaterThan(forgotten.FencingToken);
+        await using var next = await OutsideOfTheFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
+        next.FencingToken.ShouldBeGreaterThan(unreplicated.FencingToken);
         (await session.CloseAsync()).ShouldBeTrue();
         next.ThrowIfLost();
     }
 
     [Fact]
-    public async Task Locks_go_with_a_primary_that_gives_way_while_it_runs()
+    public async Task Locks_move_to_the_new_primary_after_a_planned_Sentinel_failover()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
-        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(Long);
+        var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
         await redis.Primary.CliAsync("WAIT", "2", "30000");
-        var former = redis.Primary;
+        var previous = redis.Primary;
 
         await redis.SwitchOverAsync();
         await using var next = await OutsideOfTheFlow.RunAsync(() => GrantedOnAsync(locks, redis.Primary));
 
-        (await former.CliAsync("EXISTS", $"locks:{{{next.Name}}}")).Number.ShouldBe(0);
+        (await previous.CliAsync("EXISTS", $"locks:{{{next.Name}}}")).Number.ShouldBe(0);
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
     }
@@ -105,7 +105,7 @@ public sealed class SentinelFailoverTests
     {
         for (var number = 0; ; number++)
         {
-            var lease = await locks.Mutex($"probe-{number}").AcquireAsync(Long);
+            var lease = await locks.Mutex($"probe-{number}").AcquireAsync(LongWait);
             if ((await primary.CliAsync("EXISTS", $"locks:{{{lease.Name}}}")).Number == 1)
                 return lease;
             await lease.DisposeAsync();

@@ -12,11 +12,11 @@ public sealed class TlsTopology : Topology
     public override RedisLockProvider Open()
     {
         var options = ConfigurationOptions.Parse(_redis!.ConnectionString);
-        options.CertificateValidation += (_, shown, _, _) => shown?.GetCertHashString() == _redis.Certificate.GetCertHashString();
-        options.ConnectTimeout = (int)Patience.TotalMilliseconds;
+        options.CertificateValidation += (_, certificate, _, _) => certificate?.GetCertHashString() == _redis.Certificate.GetCertHashString();
+        options.ConnectTimeout = (int)CallDeadline.TotalMilliseconds;
         var connection = ConnectionMultiplexer.Connect(options);
         _connections.Add(connection);
-        return new RedisLockProvider(connection, new RedisLockOptions { OperationDeadline = Patience });
+        return new RedisLockProvider(connection, new RedisLockOptions { OperationDeadline = CallDeadline });
     }
 
     public override async ValueTask InitializeAsync() => _redis = await RedisTls.StartAsync();

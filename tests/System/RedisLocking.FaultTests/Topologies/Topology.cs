@@ -6,7 +6,7 @@ namespace RedisLocking.FaultTests.Topologies;
 public abstract class Topology : IAsyncLifetime
 {
     // On a busy machine, the first connection to a running server can take longer than the default deadline.
-    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    internal static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(20);
 
     /// <summary>Opens a provider with a separate connection, which simulates another process.</summary>
     public abstract RedisLockProvider Open();
@@ -18,7 +18,7 @@ public abstract class Topology : IAsyncLifetime
     public abstract ValueTask DisposeAsync();
 
     internal static RedisLockProvider Open(string connectionString) =>
-        new(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = Patience });
+        new(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = CallDeadline });
 }
 
 /// <summary>Runs a single server with an append-only file.</summary>

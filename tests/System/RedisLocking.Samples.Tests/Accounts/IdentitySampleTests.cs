@@ -12,29 +12,29 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
     private const string Password = "Right-1-password", Form = "Identity/Account/Register";
 
     [Fact]
-    public async Task Of_two_registrations_by_API_one_wins_and_the_other_gets_the_error_of_Identity()
+    public async Task One_of_two_concurrent_API_registrations_gets_the_duplicate_name_error()
     {
-        var answers = await Task.WhenAll(PostAsync(0, "register", "ann@example.com", Password), PostAsync(1, "register", "ANN@example.com", Password));
+        var responses = await Task.WhenAll(PostAsync(0, "register", "ann@example.com", Password), PostAsync(1, "register", "ANN@example.com", Password));
 
-        answers.Select(answer => answer.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.BadRequest], ignoreOrder: true);
-        (await answers.Single(answer => !answer.IsSuccessStatusCode).Content.ReadAsStringAsync()).ShouldContain("DuplicateUserName");
+        responses.Select(response => response.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.BadRequest], ignoreOrder: true);
+        (await responses.Single(response => !response.IsSuccessStatusCode).Content.ReadAsStringAsync()).ShouldContain("DuplicateUserName");
     }
 
     [Fact]
-    public async Task Both_clicks_of_a_double_click_get_the_redirect_and_the_sign_in()
+    public async Task Both_requests_of_a_double_click_are_redirected_and_signed_in()
     {
         using var browser = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false, UseCookies = false });
         var send = await OpenFormAsync(browser);
 
-        var answers = await Task.WhenAll(send(0, "bob@example.com"), send(1, "bob@example.com"));
+        var responses = await Task.WhenAll(send(0, "bob@example.com"), send(1, "bob@example.com"));
 
-        answers.ShouldAllBe(answer => answer.StatusCode == HttpStatusCode.Redirect);
-        answers.ShouldAllBe(answer => answer.Headers.GetValues("Set-Cookie").Any(cookie => cookie.Contains("Identity.Application")));
+        responses.ShouldAllBe(response => response.StatusCode == HttpStatusCode.Redirect);
+        responses.ShouldAllBe(response => response.Headers.GetValues("Set-Cookie").Any(cookie => cookie.Contains("Identity.Application")));
         (await site.Servers[0].Http.GetFromJsonAsync<string[]>(""))!.Count(email => email == "bob@example.com").ShouldBe(1);
     }
 
     [Fact]
-    public async Task An_empty_address_gets_the_message_of_Identity()
+    public async Task Empty_email_gets_the_validation_message_from_Identity()
     {
         using var browser = new HttpClient(new HttpClientHandler { UseCookies = false });
         var send = await OpenFormAsync(browser);
@@ -44,7 +44,7 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
     }
 
     [Fact]
-    public async Task Login_and_lockout_work_as_without_locks()
+    public async Task Login_and_lockout_are_unaffected_by_locking()
     {
         await PostAsync(0, "register", "eve@example.com", Password);
         (await site.Servers[0].Http.GetAsync("Identity/Account/Login")).EnsureSuccessStatusCode();

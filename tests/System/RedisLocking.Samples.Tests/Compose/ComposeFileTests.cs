@@ -21,16 +21,16 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     public static TheoryData<string> ApiServers => ["api-1", "api-2"];
 
     [Fact]
-    public void It_starts_redis_postgres_the_lock_service_the_points_two_api_servers_and_nginx() =>
+    public void Compose_file_defines_the_expected_services() =>
         File.Services.Keys.ShouldBe(["redis", "postgres", "locks", "points", "api-1", "api-2", "nginx"]);
 
     [Fact]
-    public void Only_redis_the_lock_service_and_nginx_are_reached_from_outside_and_from_this_machine_alone() =>
+    public void Compose_file_publishes_only_Redis_the_lock_service_and_nginx_on_loopback() =>
         File.Services.SelectMany(service => service.Value.Ports.Select(port => (service.Key, port)))
             .ShouldBe([("redis", "127.0.0.1:6379:6379"), ("locks", "127.0.0.1:8081:8080"), ("nginx", "127.0.0.1:8080:80")]);
 
     [Fact]
-    public void Nothing_starts_before_what_it_needs_answers()
+    public void Compose_services_wait_for_healthy_dependencies()
     {
         File.Services.Values.ShouldAllBe(service => service.Healthcheck != null && service.Restart == "unless-stopped");
         File.Services.Values.SelectMany(service => service.DependsOn).ShouldAllBe(needed =>
@@ -40,7 +40,7 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     }
 
     [Fact]
-    public void Volumes_that_are_used_are_named_and_nginx_takes_turns_between_the_api_servers()
+    public void Compose_volumes_are_declared_and_nginx_balances_both_API_servers()
     {
         var used = File.Services.Values.SelectMany(service => service.Volumes).Select(volume => volume.Split(':')[0]).Where(volume => !volume.StartsWith('.'));
         used.ShouldBe(File.Volumes.Keys, ignoreOrder: true);
@@ -50,7 +50,7 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     }
 
     [Fact]
-    public void The_lock_service_has_no_rights_and_is_open_to_this_machine_alone()
+    public void Compose_lock_service_is_unprivileged_and_published_only_on_loopback()
     {
         var service = File.Services["locks"];
 
@@ -62,7 +62,7 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
 
     [Theory]
     [MemberData(nameof(ApiServers))]
-    public async Task An_api_server_takes_up_every_setting(string name)
+    public async Task API_server_uses_every_Compose_setting(string name)
     {
         var settings = Settings(name, typeof(RegisterUser));
         var users = new NpgsqlConnectionStringBuilder(settings["ConnectionStrings:Users"]);
@@ -88,14 +88,14 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     }
 
     [Fact]
-    public async Task The_points_service_takes_up_its_only_setting()
+    public async Task Points_service_uses_its_Compose_setting()
     {
         var settings = Settings("points", typeof(PointsTotal));
         settings.ShouldBe(new Dictionary<string, string> { ["ConnectionStrings:Redis"] = "redis:6379" });
 
         await using var service = Start<PointsTotal>(new Dictionary<string, string> { ["ConnectionStrings:Redis"] = redis.Server.ConnectionString });
         using var http = service.CreateClient();
-        using var granted = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = 100 });
+        using var acquired = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = 100 });
         (await redis.Server.CliAsync("HLEN", $"{_keySpace}:points")).Number.ShouldBe(1);
     }
 

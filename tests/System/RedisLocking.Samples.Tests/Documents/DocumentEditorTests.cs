@@ -7,22 +7,22 @@ namespace RedisLocking.Samples.Tests;
 public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorSite>
 {
     [Fact]
-    public async Task An_edit_that_began_on_one_server_is_kept_by_heartbeats_and_saved_through_the_other()
+    public async Task Edit_started_on_one_instance_is_renewed_and_saved_through_the_other()
     {
         var document = await site.Database.AddAsync("the first text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
         await ann.EditAsync();
         await Expect(ann.Draft).ToHaveValueAsync("the first text");
         await ann.Draft.FillAsync("<b>what Ann typed</b>");
-        await ann.UntilHeartbeatsAreAnsweredAsync(4); // Four heartbeat intervals exceed the TTL.
+        await ann.WaitForHeartbeatsAsync(4); // Four heartbeat intervals exceed the TTL.
 
-        await ann.ReachInsteadAsync(site.B);
+        await ann.RouteToAsync(site.B);
         site.A.Pause(); // Ensures that the other instance responds.
         try
         {
             (await ann.SaveAsync()).ShouldBe(204);
             (await site.Database.TextAsync(document)).ShouldBe("<b>what Ann typed</b>");
-            await ann.UntilHeartbeatsAreAnsweredAsync(1); // The edit continues after the save.
+            await ann.WaitForHeartbeatsAsync(1); // The edit continues after the save.
             await ann.Draft.FillAsync("<b>what Ann typed then</b>");
             (await ann.SaveAsync("Save and close")).ShouldBe(204);
         }
@@ -32,19 +32,19 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         }
 
         await Expect(ann.Stored).ToHaveTextAsync("<b>what Ann typed then</b>");
-        await Expect(ann.WhoEdits).ToBeEmptyAsync();
+        await Expect(ann.EditorStatus).ToBeEmptyAsync();
         (await site.Database.TextAsync(document)).ShouldBe("<b>what Ann typed then</b>");
     }
 
     [Fact]
-    public async Task A_second_user_sees_who_edits_and_is_refused_until_the_first_gives_up()
+    public async Task Second_user_sees_the_editor_and_is_rejected_until_the_edit_is_canceled()
     {
         var document = await site.Database.AddAsync("a text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
         await using var bob = await site.OpenAsync(site.B, "bob", document);
         await ann.EditAsync();
 
-        await Expect(bob.WhoEdits).ToHaveTextAsync("being edited by ann, for less than a minute");
+        await Expect(bob.EditorStatus).ToHaveTextAsync("being edited by ann, for less than a minute");
         await bob.ClickAsync("Edit");
         await Expect(bob.Banner).ToHaveTextAsync("ann is editing this document.");
         await Expect(bob.Draft).ToBeHiddenAsync();
@@ -57,7 +57,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
     }
 
     [Fact]
-    public async Task Whom_an_administrator_evicts_is_told_and_refused_and_keeps_what_was_typed()
+    public async Task Editor_evicted_by_an_administrator_is_notified_and_keeps_the_draft()
     {
         var document = await site.Database.AddAsync("a text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
@@ -84,17 +84,17 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
     }
 
     [Fact]
-    public async Task A_page_that_slept_past_its_lease_overwrites_nothing()
+    public async Task Page_whose_lease_expired_cannot_overwrite_a_newer_save()
     {
         var document = await site.Database.AddAsync("a text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
         await using var bob = await site.OpenAsync(site.B, "bob", document);
         await ann.EditAsync();
         await ann.Draft.FillAsync("what Ann typed");
-        await Expect(bob.WhoEdits).ToContainTextAsync("being edited by ann");
+        await Expect(bob.EditorStatus).ToContainTextAsync("being edited by ann");
 
         await ann.StopHeartbeatsAsync();
-        await Expect(bob.WhoEdits).ToBeEmptyAsync(); // Ann's lease has expired.
+        await Expect(bob.EditorStatus).ToBeEmptyAsync(); // Ann's lease has expired.
         await bob.EditAsync();
         await bob.Draft.FillAsync("what Bob typed");
         (await bob.SaveAsync("Save and close")).ShouldBe(204);

@@ -11,7 +11,7 @@ public abstract class DocumentStoreContract
     private protected IDocumentStore Store { get; set; } = new MemoryDocumentStore();
 
     [Fact]
-    public async Task Once_somebody_else_has_opened_the_document_an_earlier_token_saves_nothing()
+    public async Task Store_rejects_an_older_token_after_another_editor_opens_the_document()
     {
         await Store.OpenAsync(1, new PausedLease(Lock, 41));
         await Store.SaveAsync(1, "of the first", "ann", new PausedLease(Lock, 41));
@@ -27,7 +27,7 @@ public abstract class DocumentStoreContract
     }
 
     [Fact]
-    public async Task From_whom_the_document_was_taken_saves_nothing()
+    public async Task Store_rejects_saves_by_an_evicted_editor()
     {
         await Store.OpenAsync(1, new PausedLease(Lock, 41));
         await Store.EvictAsync(new ForcedRelease(Lock, [], new FencingToken(42)));

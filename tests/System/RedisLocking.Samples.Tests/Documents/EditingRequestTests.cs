@@ -16,7 +16,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
-    public async Task A_handle_that_was_cut_off_altered_or_is_missing_is_400()
+    public async Task Truncated_altered_or_missing_handle_returns_400()
     {
         foreach (var handle in new[] { _handle[..^1], $"{_handle}A", "AQAB", "no handle", "", null })
         {
@@ -29,7 +29,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handle_of_another_document_or_of_another_user_is_400()
+    public async Task Handle_for_another_document_or_user_returns_400()
     {
         (await _api.StatusAsync("ann", HttpMethod.Put, "documents/2", new { handle = _handle, text = "of 1" })).ShouldBe(HttpStatusCode.BadRequest);
         (await _api.StatusAsync("bob", HttpMethod.Put, "documents/1", new { handle = _handle, text = "of Bob" })).ShouldBe(HttpStatusCode.BadRequest);
@@ -37,7 +37,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_text_that_cannot_be_stored_is_400_and_the_edit_goes_on()
+    public async Task Invalid_text_returns_400_and_the_edit_continues()
     {
         foreach (var text in new[] { null, "a\0b", new string('x', 100_001) })
             (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text })).ShouldBe(HttpStatusCode.BadRequest);
@@ -46,7 +46,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_who_is_signed_in_edits_and_only_an_administrator_takes_over()
+    public async Task Editing_requires_sign_in_and_takeover_requires_an_administrator()
     {
         (await _api.StatusAsync(null, HttpMethod.Post, "documents/2/edit", null)).ShouldBe(HttpStatusCode.Unauthorized);
         (await _api.StatusAsync("bob", HttpMethod.Post, "documents/1/take-over", null)).ShouldBe(HttpStatusCode.Forbidden);
@@ -55,14 +55,14 @@ public sealed class EditingRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_document_that_is_not_there_is_404_and_stays_free()
+    public async Task Editing_a_missing_document_returns_404_and_leaves_it_unlocked()
     {
         (await _api.StatusAsync("ann", HttpMethod.Post, "documents/99/edit", null)).ShouldBe(HttpStatusCode.NotFound);
         (await _api.StatusAsync("bob", HttpMethod.Post, "documents/99/edit", null)).ShouldBe(HttpStatusCode.NotFound);
     }
 
     [Fact]
-    public async Task A_save_whose_token_the_store_refuses_is_410_as_one_whose_lease_was_found_ended()
+    public async Task Save_returns_410_when_the_store_rejects_its_token()
     {
         var documents = Substitute.For<IDocumentStore>();
         documents.OpenAsync(1, Arg.Any<ILockLease>()).Returns(Document.Examples[0]);
@@ -74,7 +74,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_database_that_is_away_is_503_and_the_document_stays_with_its_editor()
+    public async Task Save_returns_503_and_keeps_the_lock_when_the_database_is_unavailable()
     {
         var documents = Substitute.For<IDocumentStore>();
         documents.OpenAsync(1, Arg.Any<ILockLease>()).Returns(Document.Examples[0]);

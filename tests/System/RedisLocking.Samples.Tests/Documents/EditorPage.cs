@@ -8,7 +8,7 @@ namespace RedisLocking.Samples.Tests;
 /// <summary>Represents the page object for a document.</summary>
 internal sealed class EditorPage : IAsyncDisposable
 {
-    public const int PatienceMilliseconds = 60_000;
+    public const int TimeoutMilliseconds = 60_000;
     private const string Heartbeats = "**/heartbeat";
 
     private readonly IBrowserContext _context;
@@ -30,7 +30,7 @@ internal sealed class EditorPage : IAsyncDisposable
 
     public ILocator Stored => _page.Locator("#stored");
 
-    public ILocator WhoEdits => _page.GetByRole(AriaRole.Status);
+    public ILocator EditorStatus => _page.GetByRole(AriaRole.Status);
 
     public ILocator Banner => _page.GetByRole(AriaRole.Alert);
 
@@ -39,7 +39,7 @@ internal sealed class EditorPage : IAsyncDisposable
     public static async Task<EditorPage> OpenAsync(IBrowser browser, Uri server, string user, int document)
     {
         var context = await browser.NewContextAsync(new() { BaseURL = server.ToString() });
-        context.SetDefaultTimeout(PatienceMilliseconds);
+        context.SetDefaultTimeout(TimeoutMilliseconds);
         var page = new EditorPage(context, await context.NewPageAsync());
         await page._page.GotoAsync($"/documents/{document}");
         await page._page.GetByLabel("Your name").FillAsync(user);
@@ -66,7 +66,7 @@ internal sealed class EditorPage : IAsyncDisposable
         return response.Status;
     }
 
-    public async Task UntilHeartbeatsAreAnsweredAsync(int count)
+    public async Task WaitForHeartbeatsAsync(int count)
     {
         // The page stops sending heartbeats after a 410, which might have arrived before this call.
         var before = _heartbeats.Count;
@@ -77,7 +77,7 @@ internal sealed class EditorPage : IAsyncDisposable
     }
 
     /// <summary>Routes the page's further requests to another instance, as a load balancer might.</summary>
-    public Task ReachInsteadAsync(ApiProcess server) => _page.RouteAsync(
+    public Task RouteToAsync(ApiProcess server) => _page.RouteAsync(
         "**/api/**", route => route.ContinueAsync(new() { Url = new Uri(server.Http.BaseAddress!, new Uri(route.Request.Url).PathAndQuery).ToString() }));
 
     /// <summary>Blocks all further heartbeats, which simulates a computer that sleeps.</summary>

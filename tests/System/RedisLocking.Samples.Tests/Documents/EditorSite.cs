@@ -36,7 +36,7 @@ public sealed class EditorSite(RedisServerFixture redis, PostgresServerFixture p
         B = await ApiProcess.StartAsync<EditorOptions>(settings);
         _playwright = await Playwright.CreateAsync();
         _browser = await Chromium.LaunchAsync(_playwright);
-        Assertions.SetDefaultExpectTimeout(EditorPage.PatienceMilliseconds);
+        Assertions.SetDefaultExpectTimeout(EditorPage.TimeoutMilliseconds);
     }
 
     public async ValueTask DisposeAsync()

@@ -8,7 +8,7 @@ internal sealed record RunningProcess(int Id, int ParentId, string StartTime, st
 /// <summary>Finds the descendants of a Linux process.</summary>
 internal static class Descendants
 {
-    public static IReadOnlyList<RunningProcess> Of(int processId)
+    public static IReadOnlyList<RunningProcess> Find(int processId)
     {
         var all = Directory.EnumerateDirectories("/proc").Select(folder => Path.GetFileName(folder))
             .Where(name => int.TryParse(name, out _))
@@ -20,7 +20,7 @@ internal static class Descendants
         IEnumerable<RunningProcess> Below(int id) => all[id].SelectMany(child => Below(child.Id).Prepend(child));
     }
 
-    public static bool Runs(RunningProcess process) => Read(process.Id) is { } now && now.StartTime == process.StartTime;
+    public static bool IsRunning(RunningProcess process) => Read(process.Id) is { } now && now.StartTime == process.StartTime;
 
     private static RunningProcess? Read(int id)
     {

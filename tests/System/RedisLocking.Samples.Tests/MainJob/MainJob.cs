@@ -7,7 +7,7 @@ namespace RedisLocking.Samples.Tests;
 /// <summary>Runs samples/DuplicateRegistrations as a separate process, as a user would.</summary>
 internal static class MainJob
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(5);
 
     private static readonly string Dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
 
@@ -30,7 +30,7 @@ internal static class MainJob
         {
             var output = process.StandardOutput.ReadToEndAsync();
             var error = process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(RunTimeout);
             return (process.ExitCode, await output, await error);
         }
         finally

@@ -8,7 +8,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     private const string NoPrograms = "/nonexistent";
 
     [Fact]
-    public async Task Over_a_private_redis_every_user_is_registered_once()
+    public async Task Sample_registers_each_user_once_with_a_private_Redis()
     {
         var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users", "3", "--requests", "40", "--servers", "3"]);
 
@@ -21,7 +21,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Without_redis_every_user_is_registered_once_over_garnet()
+    public async Task Sample_registers_each_user_once_with_Garnet_when_Redis_is_not_installed()
     {
         var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users=2", "--requests=40"], path: NoPrograms);
 
@@ -44,7 +44,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task People_are_shown_a_table_and_told_what_serves()
+    public async Task Sample_prints_the_server_and_a_result_table()
     {
         var (exitCode, output, _) = await MainJob.RunAsync(["--users", "1", "--requests", "10"], path: NoPrograms);
 
@@ -56,7 +56,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_bad_option_is_exit_code_2_and_help_is_printed_on_request()
+    public async Task Sample_exits_with_2_for_an_invalid_option_and_prints_help_on_request()
     {
         var bad = await MainJob.RunAsync(["--servers", "none"]);
         bad.ExitCode.ShouldBe(2);
@@ -69,7 +69,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_redis_that_is_not_there_is_said_so()
+    public async Task Sample_reports_an_unreachable_Redis()
     {
         await using var gone = await RedisServer.StartAsync();
         await gone.KillAsync();
@@ -82,15 +82,15 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task No_server_outlives_a_job_that_is_killed()
+    public async Task Killing_the_sample_stops_all_its_servers()
     {
         using var job = MainJob.Start(["--users", "10000", "--redis", redis.Server.Endpoint]);
-        await Eventually.BecomesTrueAsync(() => Descendants.Of(job.Id).Count(IsServer) == 3, "three servers ran", TimeSpan.FromMinutes(2));
-        var started = Descendants.Of(job.Id);
+        await Eventually.BecomesTrueAsync(() => Descendants.Find(job.Id).Count(IsServer) == 3, "three servers ran", TimeSpan.FromMinutes(2));
+        var started = Descendants.Find(job.Id);
 
         job.Kill();
 
-        await Eventually.BecomesTrueAsync(() => !started.Any(Descendants.Runs), "all that the job had started was gone", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(() => !started.Any(Descendants.IsRunning), "all that the job had started was gone", TimeSpan.FromMinutes(1));
 
         static bool IsServer(RunningProcess process) => !process.CommandLine.Contains("/bin/sh", StringComparison.Ordinal);
     }

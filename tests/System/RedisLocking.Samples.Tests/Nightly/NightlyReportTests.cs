@@ -11,7 +11,7 @@ public sealed class NightlyReportTests
     private const int Instances = 3;
 
     [Fact]
-    public async Task Of_all_instances_one_writes_the_report_of_the_night()
+    public async Task Exactly_one_instance_writes_the_nightly_report()
     {
         var time = new ManualTime();
         using var log = new RecordedLog(LogLevel.Information);

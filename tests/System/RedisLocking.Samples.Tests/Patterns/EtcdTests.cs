@@ -7,7 +7,7 @@ namespace RedisLocking.Samples.Tests.Patterns;
 public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]
-    public async Task Txn_with_conditions_alone_and_every_kind_of_comparison()
+    public async Task Transaction_with_only_conditions_supports_each_kind_of_comparison()
     {
         await StoreA.PutAsync("ready", true);
         await StoreA.PutAsync("limits", new Limits(10, ["ann"]));
@@ -24,7 +24,7 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
     }
 
     [Fact]
-    public async Task NewSession_with_NewMutex_and_NewElection_that_end_together()
+    public async Task Closing_a_session_releases_its_mutex_and_leadership()
     {
         var session = await LocksA.OpenSessionAsync();
         await using var mutex = await session.Mutex("report").AcquireAsync(Timeout.InfiniteTimeSpan);
@@ -38,7 +38,7 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
     }
 
     [Fact]
-    public async Task IsOwner_in_a_transaction_that_runs_until_it_succeeds()
+    public async Task Retrying_transaction_can_require_a_held_lock()
     {
         await using var mutex = await LocksA.Mutex("counter").AcquireAsync(Timeout.InfiniteTimeSpan);
         await StoreA.RunAsync(async tx =>
@@ -51,20 +51,20 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
     }
 
     [Fact]
-    public async Task Watch_of_a_key_and_OpCompact()
+    public async Task Key_can_be_watched_and_its_history_compacted()
     {
         await StoreA.History.EnableAsync(new HistoryLimits());
-        var began = await StoreA.PutAsync("leader", "a");
+        var initial = await StoreA.PutAsync("leader", "a");
         await StoreB.PutAsync("leader", "b");
 
-        await foreach (var change in StoreA.WatchAsync<string>(KeyRange.Key("leader"), after: began.ModifyRevision))
+        await foreach (var change in StoreA.WatchAsync<string>(KeyRange.Key("leader"), after: initial.ModifyRevision))
         {
             change.Entry!.Value.ShouldBe("b");
             await StoreA.History.CompactAsync(change.Revision);
             break;
         }
 
-        await Should.ThrowAsync<HistoryCompactedException>(async () => await StoreB.GetAsOfAsync<string>("leader", began.ModifyRevision));
+        await Should.ThrowAsync<HistoryCompactedException>(async () => await StoreB.GetAsOfAsync<string>("leader", initial.ModifyRevision));
     }
 
     private sealed record Limits(int Most, string[] Users);

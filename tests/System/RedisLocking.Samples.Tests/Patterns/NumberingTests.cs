@@ -7,7 +7,7 @@ namespace RedisLocking.Samples.Tests.Patterns;
 public sealed class NumberingTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]
-    public async Task Rangeids_is_set_once_and_applies_to_every_server()
+    public async Task Sequence_range_set_by_one_instance_applies_to_all()
     {
         await StoreA.Sequence("slot").SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
 
@@ -16,7 +16,7 @@ public sealed class NumberingTests(RedisServerFixture redis) : PatternTest(redis
     }
 
     [Fact]
-    public async Task Numbers_that_were_not_used_come_back_only_if_no_later_one_was_taken()
+    public async Task Unused_numbers_can_be_returned_only_if_no_later_number_was_allocated()
     {
         var unused = await StoreA.Sequence("invoice").NextAsync(4);
         (await StoreA.Sequence("invoice").TryReturnAsync(unused)).ShouldBeTrue();
@@ -28,7 +28,7 @@ public sealed class NumberingTests(RedisServerFixture redis) : PatternTest(redis
     }
 
     [Fact]
-    public async Task An_entry_without_a_key_gets_the_next_number_and_a_refused_feed_leaves_no_gap()
+    public async Task Generated_keys_have_no_gap_after_a_failed_transaction()
     {
         async Task<string> AddAsync(IVersionedStore store, string customer) => await store.RunAsync(async tx =>
         {

@@ -7,7 +7,7 @@ namespace RedisLocking.Samples.Tests.Patterns;
 public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]
-    public async Task Temporal_read()
+    public async Task Temporal_read_returns_the_value_at_a_previous_revision()
     {
         await StoreA.History.EnableAsync(new HistoryLimits());
         var label = (await StoreA.PutAsync("price", 7)).ModifyRevision;
@@ -33,7 +33,7 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
     }
 
     [Fact]
-    public async Task Locks_are_taken_in_alphabetical_order()
+    public async Task Acquiring_locks_out_of_alphabetical_order_throws_when_ordering_is_enforced()
     {
         await using var locks = new InMemoryLockProvider(new() { Deadlocks = { OutOfOrder = LockRuleAction.Refuse } });
         await using var foo = await locks.Mutex("Foo").AcquireAsync(TimeSpan.FromSeconds(5));
@@ -43,7 +43,7 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
 
     // The SQL equivalent is an UPDATE with a NOT EXISTS condition for locks that other users hold.
     [Fact]
-    public async Task Pessimistic_offline_lock_with_readers_and_writers()
+    public async Task Pessimistic_offline_lock_keeps_readers_and_writers_exclusive()
     {
         await using (var reader = await LocksA.ReadLock("customer:1").AcquireAsync(TimeSpan.Zero))
             (await LocksB.WriteLock("customer:1").TryAcquireAsync()).ShouldBeNull();
@@ -56,7 +56,7 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
     }
 
     [Fact]
-    public async Task Coarse_grained_lock_over_a_crew_and_its_special_moves()
+    public async Task Coarse_grained_lock_detects_a_change_to_any_group_member()
     {
         var crew = StoreA.Group("crew:1");
         await crew.ChangeAsync(0, [EntryChange.Put(crew.Key("name"), "B-Boys"), EntryChange.Put(crew.Key("move:1"), "windmill")]);

@@ -11,14 +11,14 @@ public abstract class PatternTest : IAsyncLifetime
     protected PatternTest(RedisServerFixture redis)
     {
         var prefix = $"pattern-{Guid.NewGuid():N}";
-        ILockProvider Locks() => Opened(new RedisLockProvider(new RedisLockOptions
+        ILockProvider Locks() => Track(new RedisLockProvider(new RedisLockOptions
         {
             ConnectionString = redis.Server.ConnectionString,
             KeyPrefix = prefix + "-locks",
             Deadlocks = { QuickVictim = true },
         }));
         IVersionedStore Store() =>
-            Opened(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix + "-store" }));
+            Track(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix + "-store" }));
         LocksA = Locks();
         LocksB = Locks();
         StoreA = Store();
@@ -37,15 +37,15 @@ public abstract class PatternTest : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var one in _opened)
-            await one.DisposeAsync();
+        foreach (var resource in _opened)
+            await resource.DisposeAsync();
         GC.SuppressFinalize(this);
     }
 
-    private T Opened<T>(T one)
+    private T Track<T>(T resource)
         where T : IAsyncDisposable
     {
-        _opened.Add(one);
-        return one;
+        _opened.Add(resource);
+        return resource;
     }
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Samples.Tests.Patterns;
 public sealed class SetnxTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]
-    public async Task InsertIfNotExists_with_a_value_and_a_TTL()
+    public async Task Value_with_a_TTL_is_inserted_only_if_its_key_is_absent()
     {
         async Task<bool> InsertIfNotExistsAsync<T>(IVersionedStore store, string key, TimeSpan ttl, T value) =>
             (await store.Txn().If(Compare.Absent(key)).Then(Op.Put(key, value, Lifetime.Of(ttl))).CommitAsync()).Succeeded;

@@ -7,7 +7,7 @@ namespace RedisLocking.Samples.Tests.Patterns;
 public sealed class VersionPropertyTests(RedisServerFixture redis) : PatternTest(redis)
 {
     [Fact]
-    public async Task A_stale_entity_is_refused_in_a_transaction_and_at_the_read()
+    public async Task Stale_entity_version_is_rejected_on_write_and_on_read()
     {
         await StoreA.PutAsync("ann", new Person { Salary = 1 });
         var stale = (await StoreA.GetValueAsync<Person>("ann"))!;

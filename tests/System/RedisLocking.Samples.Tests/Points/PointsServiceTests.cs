@@ -29,7 +29,7 @@ public sealed class PointsServiceTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Points_below_zero_are_a_bad_request()
+    public async Task Negative_points_return_400()
     {
         await using var service = Start(onRedis: false);
         using var http = service.CreateClient();

@@ -14,11 +14,11 @@ namespace RedisLocking.Samples.Tests;
 public sealed class DeletedLockTests(RedisServerFixture redis)
 {
     private readonly string _keySpace = $"deleted-{Guid.NewGuid():N}";
-    private readonly TaskCompletionSource _hasLooked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _hasChecked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mayStore = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Fact]
-    public async Task With_the_fence_redis_refuses_the_late_write()
+    public async Task Redis_rejects_a_write_after_the_lock_is_deleted_when_fencing_is_enabled()
     {
         var (late, other, users) = await RegisterOnBothAsync(useFence: true);
 
@@ -28,7 +28,7 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Without_the_fence_the_same_stores_two()
+    public async Task Deleted_lock_causes_a_duplicate_user_when_fencing_is_disabled()
     {
         var (late, other, users) = await RegisterOnBothAsync(useFence: false);
 
@@ -40,17 +40,17 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
     private async Task<(HttpStatusCode Late, HttpStatusCode Other, int Users)> RegisterOnBothAsync(bool useFence)
     {
         await using var a = Start(useFence, services => services.AddSingleton<IUserStore>(
-            provider => new LateStore(ActivatorUtilities.CreateInstance<RedisUserStore>(provider), _hasLooked, _mayStore.Task)));
+            provider => new LateStore(ActivatorUtilities.CreateInstance<RedisUserStore>(provider), _hasChecked, _mayStore.Task)));
         await using var b = Start(useFence);
 
         var late = a.RegisterAsync("Ada");
-        await _hasLooked.Task.WithPatience();
+        await _hasChecked.Task.WithPatience();
         (await redis.Server.CliAsync("DEL", $"{_keySpace}:locks:{{register:ada}}")).Number.ShouldBe(1);
         using var other = await b.RegisterAsync("Ada");
         _mayStore.SetResult();
 
-        using var answer = await late.WithPatience();
-        return (answer.StatusCode, other.StatusCode, (await b.RowsAsync("Ada")).Count);
+        using var response = await late.WithPatience();
+        return (response.StatusCode, other.StatusCode, (await b.RowsAsync("Ada")).Count);
     }
 
     private RegistrationApi Start(bool useFence, Action<IServiceCollection>? services = null) => new(
@@ -63,13 +63,13 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
         services);
 
     /// <summary>Signals that a registration is about to store its user, and waits for permission to continue.</summary>
-    private sealed class LateStore(IUserStore store, TaskCompletionSource hasLooked, Task mayStore) : IUserStore
+    private sealed class LateStore(IUserStore store, TaskCompletionSource hasChecked, Task mayStore) : IUserStore
     {
         public Task<IReadOnlyList<User>> FindAsync(UserName name) => store.FindAsync(name);
 
         public async Task<bool> AddAsync(UserName name, User user, PointsGrant grant, RegistrationResponse registered, ILockLease lease)
         {
-            hasLooked.SetResult();
+            hasChecked.SetResult();
             await mayStore;
             return await store.AddAsync(name, user, grant, registered, lease);
         }

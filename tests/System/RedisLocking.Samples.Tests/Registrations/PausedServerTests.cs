@@ -27,7 +27,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
     [Fact]
-    public async Task With_the_fence_one_user_is_stored_and_the_paused_server_answers_an_error()
+    public async Task Paused_instance_gets_503_and_one_user_is_stored_when_fencing_is_enabled()
     {
         var (paused, other) = await RegisterOnBothAsync(useFence: true);
 
@@ -39,7 +39,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
     }
 
     [Fact]
-    public async Task Without_the_fence_the_same_stores_two()
+    public async Task Paused_instance_stores_a_duplicate_user_when_fencing_is_disabled()
     {
         var (paused, other) = await RegisterOnBothAsync(useFence: false);
 

@@ -46,7 +46,7 @@ public sealed class RegistrationApi : IAsyncDisposable
     }
 }
 
-internal static class ProblemAnswers
+internal static class ProblemResponseExtensions
 {
     /// <summary>Validates the common fields of a problem response, and returns its type.</summary>
     public static async Task<string?> ProblemTypeAsync(this HttpResponseMessage response)

@@ -32,18 +32,18 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var response = await Api.RegisterAsync(" Ada ");
 
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
-        var answer = (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!;
-        answer.UserName.ShouldBe("Ada");
-        answer.Points.ShouldBe(100);
-        answer.Id.Version.ShouldBe(7);
-        answer.SessionId.Length.ShouldBe(32);
-        (await Api.RowsAsync("ada")).ShouldHaveSingleItem().Id.ShouldBe(answer.Id);
-        (await Api.PointsAsync(answer.Id)).ShouldBe(100);
+        var registration = (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!;
+        registration.UserName.ShouldBe("Ada");
+        registration.Points.ShouldBe(100);
+        registration.Id.Version.ShouldBe(7);
+        registration.SessionId.Length.ShouldBe(32);
+        (await Api.RowsAsync("ada")).ShouldHaveSingleItem().Id.ShouldBe(registration.Id);
+        (await Api.PointsAsync(registration.Id)).ShouldBe(100);
         (await Api.Http.GetAsync(response.Headers.Location)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
-    public async Task A_registration_that_is_sent_again_with_its_key_gets_the_first_answer()
+    public async Task Registration_retried_with_the_same_key_gets_the_first_response()
     {
         using var first = await SendAsync("Ada");
         using var again = await SendAsync("Ada");
@@ -74,14 +74,14 @@ public abstract class RegistrationContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_name_that_is_being_registered_is_refused_with_a_hint_when_to_ask_again()
+    public async Task Concurrent_registration_of_a_name_gets_409_with_Retry_After()
     {
         await using (await Api.Locks.Mutex(LockName.Format($"register:{"grace"}")).AcquireAsync(TimeSpan.Zero))
         {
-            using var refused = await Api.RegisterAsync("Grace");
-            refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-            refused.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
-            (await refused.ProblemTypeAsync()).ShouldBe(Problems.InProgressType);
+            using var rejected = await Api.RegisterAsync("Grace");
+            rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+            rejected.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
+            (await rejected.ProblemTypeAsync()).ShouldBe(Problems.InProgressType);
         }
 
         using var accepted = await Api.RegisterAsync("Grace");
@@ -90,7 +90,7 @@ public abstract class RegistrationContract : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(UnusualNames))]
-    public async Task Any_printable_character_but_a_brace_may_be_in_a_name(string name)
+    public async Task User_name_can_contain_any_printable_character_except_braces(string name)
     {
         using var response = await Api.RegisterAsync(name);
 
@@ -109,7 +109,7 @@ public abstract class RegistrationContract : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(BadNames))]
-    public async Task A_bad_name_is_refused_and_the_answer_says_what_is_allowed(string? name)
+    public async Task Invalid_user_name_returns_400_with_the_rules(string? name)
     {
         using var response = await Api.RegisterAsync(name);
 
@@ -124,7 +124,7 @@ public abstract class RegistrationContract : IAsyncDisposable
     [InlineData("{")]
     [InlineData("{\"userName\": 5}")]
     [InlineData("{\"userName\": \"half a pair: \\ud800\"}")]
-    public async Task A_body_that_is_no_registration_is_a_bad_request(string body)
+    public async Task Invalid_registration_body_returns_400(string body)
     {
         using var content = new StringContent(body, Encoding.UTF8, "application/json");
         using var response = await Api.Http.PostAsync("users", content);
@@ -134,7 +134,7 @@ public abstract class RegistrationContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Users_are_asked_for_by_name()
+    public async Task User_lookup_requires_a_name_and_returns_nothing_for_an_unknown_user()
     {
         (await Api.RowsAsync("nobody")).ShouldBeEmpty();
 
@@ -145,7 +145,7 @@ public abstract class RegistrationContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Of_identical_requests_at_the_same_time_one_registers()
+    public async Task Exactly_one_of_many_identical_concurrent_requests_registers_the_user()
     {
         var responses = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => Api.RegisterAsync("crowd")));
 

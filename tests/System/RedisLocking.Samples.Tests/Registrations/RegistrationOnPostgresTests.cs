@@ -24,7 +24,7 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
     }
 
     [Fact]
-    public async Task A_database_that_takes_its_time_to_make_the_tables_delays_the_start_and_does_not_end_it()
+    public async Task Slow_table_creation_delays_startup_without_failing_it()
     {
         const string schema = "slow";
         await using var database = await PostgresServer.StartAsync();
@@ -46,7 +46,7 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
     }
 
     [Fact]
-    public async Task A_database_that_is_away_is_503_and_leaves_no_lock()
+    public async Task Registration_returns_503_and_leaves_no_lock_when_the_database_is_unavailable()
     {
         await using var database = await PostgresServer.StartAsync();
         await using var api = Start(database.ConnectionString);

@@ -10,7 +10,7 @@ namespace RedisLocking.Samples.Tests;
 public sealed class RegistrationOutageTests
 {
     [Fact]
-    public async Task A_redis_that_was_killed_is_503_until_it_is_back()
+    public async Task Registration_returns_503_until_a_killed_Redis_restarts()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var api = RegistrationApi.OnRedis(redis.ConnectionString, "");
@@ -29,7 +29,7 @@ public sealed class RegistrationOutageTests
     }
 
     [Fact]
-    public async Task A_redis_that_hangs_is_503()
+    public async Task Registration_returns_503_while_Redis_hangs()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var api = RegistrationApi.OnRedis(redis.ConnectionString, "");
@@ -41,7 +41,7 @@ public sealed class RegistrationOutageTests
     }
 
     [Fact]
-    public async Task A_redis_that_is_absent_does_not_stop_the_start()
+    public async Task API_starts_without_Redis()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
@@ -51,7 +51,7 @@ public sealed class RegistrationOutageTests
     }
 
     [Fact]
-    public async Task A_points_service_that_fails_delays_the_points_and_not_the_registration()
+    public async Task Points_service_failure_delays_the_points_but_not_the_registration()
     {
         var points = new FailingHandler { Fails = true };
         await using var api = new RegistrationApi(

@@ -55,7 +55,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_lock_is_held_by_another_registration()
+    public async Task Registration_runs_no_step_when_the_lock_is_held()
     {
         _mutex.TryAcquireAsync(TimeSpan.Zero, Arg.Any<CancellationToken>()).Returns(new ValueTask<ILockLease?>((ILockLease?)null));
 
@@ -66,7 +66,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_lock_store_is_down()
+    public async Task Registration_runs_no_step_when_the_lock_store_is_unavailable()
     {
         _mutex.TryAcquireAsync(TimeSpan.Zero, Arg.Any<CancellationToken>()).ThrowsAsync(new LockUnavailableException(Name, "down"));
 
@@ -77,7 +77,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_name_is_registered_already()
+    public async Task Registration_of_an_existing_name_stores_nothing_and_releases_the_lock()
     {
         _users.FindAsync(Arg.Any<UserName>()).Returns([new User(Guid.NewGuid(), "Ada", default)]);
 
@@ -93,7 +93,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Storing_the_user_fails()
+    public async Task Store_failure_grants_no_points_and_releases_the_lock()
     {
         StoreFailsWith(new InvalidOperationException("disk full"));
 
@@ -110,7 +110,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Granting_the_points_fails_and_they_stay_written_down()
+    public async Task Points_failure_leaves_the_grant_unsent_and_the_registration_succeeds()
     {
         _points.GrantAsync(Arg.Any<PointsGrant>()).ThrowsAsync(new HttpRequestException("no answer"));
 
@@ -128,7 +128,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_lease_is_lost_between_find_and_store()
+    public async Task Lease_lost_before_the_write_grants_no_points()
     {
         StoreFailsWith(new LockLostException(Name, "stale"));
 
@@ -145,7 +145,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Somebody_has_stored_the_name_since_it_was_looked_for()
+    public async Task Name_stored_concurrently_grants_no_points_and_releases_the_lock()
     {
         _users.AddAsync(Arg.Any<UserName>(), Arg.Any<User>(), Arg.Any<PointsGrant>(), Arg.Any<RegistrationResponse>(), _lease).Returns(false);
 

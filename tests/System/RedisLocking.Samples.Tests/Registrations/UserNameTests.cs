@@ -9,7 +9,7 @@ public sealed class UserNameTests
     [InlineData("E\u0301", "E\u0301", "\u00E9")]
     [InlineData("\u212B", "\u212B", "\u00E5")]
     [InlineData("ΑΘΗΝΑ", "ΑΘΗΝΑ", "αθηνα")]
-    public void TryParse_AName_KeepsItAsTypedAndNormalisesIt(string text, string typed, string normalized)
+    public void TryParse_ValidName_ReturnsTheTypedAndNormalizedForms(string text, string typed, string normalized)
     {
         UserName.TryParse(text, out var name).ShouldBeTrue();
 

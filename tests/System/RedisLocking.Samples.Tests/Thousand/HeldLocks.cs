@@ -6,12 +6,12 @@ namespace RedisLocking.Samples.Tests;
 /// <summary>Reads the keys of held locks from Redis, excluding the fencing token counter.</summary>
 internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl)
 {
-    private const int Gone = -2;
+    private const int MissingKeyTtl = -2;
 
     public Task<IReadOnlyList<string>> AllAsync() => FindAsync("");
 
     /// <summary>Returns the locks that one instance holds. Their values include its process ID.</summary>
-    public Task<IReadOnlyList<string>> OfAsync(ApiProcess server) => FindAsync(string.Create(CultureInfo.InvariantCulture, $"/{server.Id}/"));
+    public Task<IReadOnlyList<string>> HeldByAsync(ApiProcess server) => FindAsync(string.Create(CultureInfo.InvariantCulture, $"/{server.Id}/"));
 
     private async Task<IReadOnlyList<string>> FindAsync(string holder)
     {
@@ -28,7 +28,7 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
             {
                 // A key without an expiry, or with a longer one, would be a lock that outlives its TTL.
                 var left = (await connection.SendAsync("PTTL", key!)).Number;
-                if (left != Gone)
+                if (left != MissingKeyTtl)
                     left.ShouldBeInRange(0, (long)ttl.TotalMilliseconds, key);
                 if ((await connection.SendAsync("GET", key!)).Text is { } value && value.Contains(holder, StringComparison.Ordinal))
                     found.Add($"{key} = {value}");

@@ -11,7 +11,7 @@ namespace RedisLocking.Samples.Tests;
 /// <summary>Tests that each client registers once and receives its own response, even if responses are lost and instances are killed.</summary>
 public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, PostgresServerFixture postgres) : IAsyncLifetime
 {
-    private const int AtOnce = 16;
+    private const int Concurrency = 16;
 
     // docs/contributing/development.md describes how to run the full-size test.
     private static readonly int Registrations = int.Parse(Environment.GetEnvironmentVariable("REGISTRATIONS") ?? "100", CultureInfo.InvariantCulture);
@@ -24,37 +24,37 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
     [Fact]
-    public async Task Every_client_reads_its_own_id_although_connections_are_cut_and_servers_are_killed()
+    public async Task Every_client_receives_its_own_ID_despite_dropped_connections_and_killed_instances()
     {
         await using var points = await ApiProcess.StartAsync<PointsTotal>(new Dictionary<string, string>());
-        await using var site = new CutSite(Settings(points.Http.BaseAddress!));
+        await using var site = new UnreliableSite(Settings(points.Http.BaseAddress!));
         await site.StartAsync();
-        using var clients = new RepeatingClients(site);
-        using var over = new CancellationTokenSource();
-        var cutting = site.CutAsync(over.Token);
-        var killing = site.KillAsync(TimeSpan.FromSeconds(5), over.Token);
-        var told = new Dictionary<string, Guid?>();
+        using var clients = new RetryingClients(site);
+        using var stop = new CancellationTokenSource();
+        var cutting = site.DropConnectionsAsync(stop.Token);
+        var killing = site.KillAsync(TimeSpan.FromSeconds(5), stop.Token);
+        var receivedIds = new Dictionary<string, Guid?>();
 
         // Continue until at least one instance has been killed, even on a fast machine.
-        while (told.Count < Registrations || site.Killed == 0)
+        while (receivedIds.Count < Registrations || site.Killed == 0)
         {
-            string[] names = [.. Enumerable.Range(told.Count + 1, AtOnce).Select(number => $"User {number}")];
+            string[] names = [.. Enumerable.Range(receivedIds.Count + 1, Concurrency).Select(number => $"User {number}")];
             var ids = await Task.WhenAll(names.Select(clients.RegisterAsync));
             foreach (var (name, id) in names.Zip(ids))
-                told.Add(name, id);
+                receivedIds.Add(name, id);
         }
 
-        await over.CancelAsync();
+        await stop.CancelAsync();
         await Task.WhenAll(cutting, killing);
-        clients.Surprises.ShouldBeEmpty();
-        clients.Repeated.ShouldBeGreaterThan(0);
-        (await _database.UsersAsync()).Select(row => (row.UserName, (Guid?)row.Id)).ShouldBe(told.Select(one => (one.Key, one.Value)), ignoreOrder: true);
+        clients.UnexpectedResults.ShouldBeEmpty();
+        clients.Retries.ShouldBeGreaterThan(0);
+        (await _database.UsersAsync()).Select(row => (row.UserName, (Guid?)row.Id)).ShouldBe(receivedIds.Select(entry => (entry.Key, entry.Value)), ignoreOrder: true);
         await Eventually.BecomesTrueAsync(async () => await _database.UnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
-        (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(told.Count * 100));
+        (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(receivedIds.Count * 100));
     }
 
     [Fact]
-    public async Task An_answer_that_a_server_committed_before_it_was_killed_comes_from_the_next_server()
+    public async Task Response_committed_by_a_killed_instance_is_replayed_by_another()
     {
         // This listener accepts a connection and never responds, so the instance blocks between its commit and its response.
         using var silentPoints = new TcpListener(IPAddress.Loopback, 0);
@@ -68,12 +68,12 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await first.KillAsync();
         await Should.ThrowAsync<HttpRequestException>(() => lost.WithPatience());
 
-        HttpResponseMessage answer = null!;
+        HttpResponseMessage response = null!;
         await Eventually.BecomesTrueAsync(
-            async () => (answer = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed instance has expired");
-        answer.StatusCode.ShouldBe(HttpStatusCode.Created);
-        answer.Headers.GetValues("Idempotent-Replayed").ShouldBe(["true"]);
-        (await answer.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id.ShouldBe((await _database.UsersAsync()).ShouldHaveSingleItem().Id);
+            async () => (response = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed instance has expired");
+        response.StatusCode.ShouldBe(HttpStatusCode.Created);
+        response.Headers.GetValues("Idempotent-Replayed").ShouldBe(["true"]);
+        (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id.ShouldBe((await _database.UsersAsync()).ShouldHaveSingleItem().Id);
 
         static Task<HttpResponseMessage> SendAsync(ApiProcess server) => server.Http.SendAsync(
             new HttpRequestMessage(HttpMethod.Post, "users") { Headers = { { "Idempotency-Key", "a" } }, Content = JsonContent.Create(new { userName = "Ada" }) });
@@ -82,7 +82,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
     private Dictionary<string, string> Settings(Uri points) => new()
     {
         ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
-        ["ConnectionStrings:Users"] = _database.ConnectionStringOf("any"),
+        ["ConnectionStrings:Users"] = _database.GetConnectionString("any"),
         ["Points:BaseUrl"] = $"{points}",
         ["KeySpace"] = _keySpace,
         ["RedisLocking:Ttl"] = "00:00:02",

@@ -30,23 +30,23 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public async Task Every_name_is_registered_once_whatever_breaks_half_way(bool serverIsKilled, bool redisIsRestarted)
+    public async Task Every_name_is_registered_once_despite_a_failure_halfway(bool serverIsKilled, bool redisIsRestarted)
     {
         await using var redis = await RedisServer.StartAsync();
         await using var points = await ApiProcess.StartAsync<PointsTotal>(new Dictionary<string, string>());
         await using var a = await StartAsync("a", redis, points);
         await using var b = await StartAsync("b", redis, points);
         var locks = new HeldLocks(redis, KeySpace, Ttl);
-        var crowd = new RegistrationCrowd([a, b], RequestsPerName);
+        var clients = new ConcurrentClients([a, b], RequestsPerName);
         string[] names = [.. Enumerable.Range(1, Names).Select(number => $"User {number}")];
 
-        var firstHalf = await crowd.RegisterAsync(names[..Half]);
-        Task<IReadOnlyList<FinalAnswer>> secondHalf;
-        await using (await _database.HoldStoresAsync())
+        var firstHalf = await clients.RegisterAsync(names[..Half]);
+        Task<IReadOnlyList<FinalResponse>> secondHalf;
+        await using (await _database.BlockWritesAsync())
         {
-            secondHalf = crowd.RegisterAsync(names[Half..]);
-            var busier = await _database.UntilStoresWaitAsync(Half) == "a" ? a : b;
-            (await locks.OfAsync(busier)).ShouldNotBeEmpty();
+            secondHalf = clients.RegisterAsync(names[Half..]);
+            var busier = await _database.WaitForBlockedWritesAsync(Half) == "a" ? a : b;
+            (await locks.HeldByAsync(busier)).ShouldNotBeEmpty();
             if (serverIsKilled)
                 await busier.KillAsync();
             if (redisIsRestarted)
@@ -56,30 +56,30 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
-                    crowd.Surprises.ShouldBeEmpty();
-                    return (!serverIsKilled || (await locks.OfAsync(busier)).Count == 0) && (await locks.AllAsync()).Count == Half;
+                    clients.UnexpectedResults.ShouldBeEmpty();
+                    return (!serverIsKilled || (await locks.HeldByAsync(busier)).Count == 0) && (await locks.AllAsync()).Count == Half;
                 },
                 "every name is locked by a server that runs",
                 TimeSpan.FromMinutes(2));
         }
 
-        FinalAnswer[] answers = [.. firstHalf, .. await secondHalf];
+        FinalResponse[] responses = [.. firstHalf, .. await secondHalf];
         await Task.Delay(Ttl + TimeSpan.FromSeconds(1));
         (await locks.AllAsync()).ShouldBeEmpty();
-        await ShouldBeRegisteredOnceAsync(names, answers, points);
+        await ShouldBeRegisteredOnceAsync(names, responses, points);
         if (!serverIsKilled && !redisIsRestarted)
-            answers.Count(answer => answer.Status == HttpStatusCode.Created).ShouldBe(Names);
+            responses.Count(response => response.Status == HttpStatusCode.Created).ShouldBe(Names);
     }
 
-    private async Task ShouldBeRegisteredOnceAsync(string[] names, FinalAnswer[] answers, ApiProcess points)
+    private async Task ShouldBeRegisteredOnceAsync(string[] names, FinalResponse[] responses, ApiProcess points)
     {
         var rows = await _database.UsersAsync();
         rows.Select(row => row.UserName).ShouldBe(names, ignoreOrder: true);
 
         // A killed instance doesn't respond for the users that it stored, so there can be fewer 201 responses than users.
-        answers.Length.ShouldBe(Names * RequestsPerName);
-        answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.Created || answer.Status == HttpStatusCode.Conflict);
-        var registered = answers.Select(answer => answer.UserId).OfType<Guid>().ToArray();
+        responses.Length.ShouldBe(Names * RequestsPerName);
+        responses.ShouldAllBe(response => response.Status == HttpStatusCode.Created || response.Status == HttpStatusCode.Conflict);
+        var registered = responses.Select(response => response.UserId).OfType<Guid>().ToArray();
         registered.ShouldBeUnique();
         registered.ShouldBeSubsetOf(rows.Select(row => row.Id));
 
@@ -92,7 +92,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
     private Task<ApiProcess> StartAsync(string name, RedisServer redis, ApiProcess points) => ApiProcess.StartAsync<RegisterUser>(new Dictionary<string, string>
     {
         ["ConnectionStrings:Redis"] = redis.ConnectionString,
-        ["ConnectionStrings:Users"] = _database.ConnectionStringOf(name),
+        ["ConnectionStrings:Users"] = _database.GetConnectionString(name),
         ["Points:BaseUrl"] = $"{points.Http.BaseAddress}",
         ["KeySpace"] = KeySpace,
         ["RedisLocking:Ttl"] = $"{Ttl:c}",

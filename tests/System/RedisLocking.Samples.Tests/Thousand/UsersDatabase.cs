@@ -20,10 +20,10 @@ internal sealed class UsersDatabase : IAsyncDisposable
     }
 
     /// <summary>Returns a connection string whose application name identifies an instance.</summary>
-    public string ConnectionStringOf(string server) => $"{_database.ConnectionString};Application Name={_schema}-{server}";
+    public string GetConnectionString(string server) => $"{_database.ConnectionString};Application Name={_schema}-{server}";
 
     /// <summary>Blocks writes to the users table until the result is disposed. Reads aren't blocked.</summary>
-    public async Task<IAsyncDisposable> HoldStoresAsync()
+    public async Task<IAsyncDisposable> BlockWritesAsync()
     {
         var connection = await _database.OpenConnectionAsync();
         await connection.BeginTransactionAsync();
@@ -33,7 +33,7 @@ internal sealed class UsersDatabase : IAsyncDisposable
     }
 
     /// <summary>Waits until the specified number of writes are blocked, and returns the name of the instance with the most.</summary>
-    public async Task<string> UntilStoresWaitAsync(int count)
+    public async Task<string> WaitForBlockedWritesAsync(int count)
     {
         IReadOnlyList<(string Server, long Stores)> waiting = [];
         await Eventually.BecomesTrueAsync(

@@ -11,7 +11,7 @@ public sealed class BankTests
     private static readonly string[] Accounts = ["a", "b"];
 
     [Fact]
-    public async Task A_transfer_that_was_left_anywhere_is_finished_by_whoever_meets_it()
+    public async Task Transfer_interrupted_at_any_step_is_completed_exactly_once()
     {
         var killedAfter = 0;
         for (var completed = false; !completed; killedAfter++)
@@ -32,7 +32,7 @@ public sealed class BankTests
     }
 
     [Fact]
-    public async Task Nobody_sends_or_moves_what_is_not_there()
+    public async Task Transfer_fails_with_insufficient_funds()
     {
         var bank = await OpenAsync(new InMemoryVersionedStore());
 
@@ -43,22 +43,22 @@ public sealed class BankTests
     }
 
     [Fact]
-    public async Task Transfers_in_both_directions_at_once_lose_nothing()
+    public async Task Concurrent_transfers_in_both_directions_preserve_the_total()
     {
         var store = new InMemoryVersionedStore();
         var bank = await OpenAsync(store);
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(task => Task.Run(async () =>
         {
-            var own = new Bank(store);
+            var taskBank = new Bank(store);
             for (var round = 0; round < 50; round++)
             {
                 if ((task + round) % 3 == 0)
-                    await own.MoveAsync("a", "b", 1);
+                    await taskBank.MoveAsync("a", "b", 1);
                 else if (task % 2 == 0)
-                    await own.SendAsync("a", "b", 1);
+                    await taskBank.SendAsync("a", "b", 1);
                 else
-                    await own.SendAsync("b", "a", 1);
+                    await taskBank.SendAsync("b", "a", 1);
             }
         })));
 
@@ -70,12 +70,12 @@ public sealed class BankTests
     }
 
     [Fact]
-    public async Task Lines_that_several_add_at_once_are_all_there()
+    public async Task Concurrently_added_order_lines_are_all_stored()
     {
         var store = new InMemoryVersionedStore();
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(desk => Task.Run(() => new OrderDesk(store).AddLineAsync("1", $"by {desk}"))));
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(desk => Task.Run(() => new OrderStore(store).AddLineAsync("1", $"by {desk}"))));
 
-        (await new OrderDesk(store).ReadAsync("1")).Order().ShouldBe(Enumerable.Range(0, 8).Select(desk => $"by {desk}"));
+        (await new OrderStore(store).ReadAsync("1")).Order().ShouldBe(Enumerable.Range(0, 8).Select(desk => $"by {desk}"));
     }
 
     private static async Task<Bank> OpenAsync(IVersionedStore store)

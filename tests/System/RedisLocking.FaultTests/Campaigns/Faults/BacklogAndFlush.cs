@@ -10,35 +10,35 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// </summary>
 internal sealed class BacklogAndFlush : CampaignFault
 {
-    private static readonly TimeSpan BetweenReadings = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly FlushedData _flush = new();
 
     public override string Name => "backlog and FLUSHALL";
 
-    public override string Opens => _flush.Opens;
+    public override string OverlapReason => _flush.OverlapReason;
 
     public override bool LosesData => _flush.LosesData;
 
     public override bool AllowsClosing => false;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
         var prefix = ProbeLocks.NewPrefix(random);
-        await worker.TellAsync($"backlog {prefix}");
-        var backlog = ProbeLocks.FindStuckAsync(arena, worker, prefix);
+        await worker.SendAsync($"backlog {prefix}");
+        var backlog = ProbeLocks.FindStuckAsync(environment, worker, prefix);
         var readings = new List<CounterRead>();
-        while (await Task.WhenAny(backlog, Task.Delay(BetweenReadings)) != backlog)
+        while (await Task.WhenAny(backlog, Task.Delay(PollInterval)) != backlog)
         {
-            foreach (var primary in await arena.Servers.PrimariesAsync())
+            foreach (var primary in await environment.Servers.GetPrimariesAsync())
                 readings.AddRange(await ReadCountersAsync(primary));
         }
 
         await backlog;
         if (readings.MaxBy(reading => reading.Lead) is { } furthest)
             worker.Record(furthest);
-        return await _flush.HappenAsync(arena, random);
+        return await _flush.InjectAsync(environment, random);
     }
 
     private static async Task<List<CounterRead>> ReadCountersAsync(RedisServer server)

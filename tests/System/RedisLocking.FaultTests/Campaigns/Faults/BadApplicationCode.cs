@@ -31,13 +31,13 @@ internal sealed class BadApplicationCode : ProbedFault
     /// <summary>Returns a variant of this fault during which the worker can't reach Redis.</summary>
     public BadApplicationCode InPartition() => new($"{Name} in a partition", _command, isPartitioned: true);
 
-    protected override async Task HappenToAsync(CampaignWorker worker, Random random)
+    protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
         var parts = random.Next(2) == 0 ? string.Join(' ', Parts) : Parts[random.Next(Parts.Length)];
-        var length = Between(random, 2500, 4500);
-        await worker.TellAsync($"plug {parts}");
+        var length = RandomDuration(random, 2500, 4500);
+        await worker.SendAsync($"plug {parts}");
         await KeepLeasesAsync(worker);
-        await worker.TellAsync(_command(random));
+        await worker.SendAsync(_command(random));
         await (_isPartitioned ? PartitionAsync(worker, length) : Task.Delay(length));
     }
 }

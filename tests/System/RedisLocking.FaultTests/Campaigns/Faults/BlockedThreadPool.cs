@@ -8,12 +8,12 @@ internal sealed class BlockedThreadPool : CampaignFault
 {
     public override string Name => "blocked thread pool";
 
-    public override bool Stops => true;
+    public override bool StallsProcess => true;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var length = Between(random, 200, 4000);
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
+        var length = RandomDuration(random, 200, 4000);
         await worker.StarveAsync(length);
         await Task.Delay(length);
         return worker.Name;

@@ -12,17 +12,17 @@ internal sealed class ClosedProvider : CampaignFault
 
     public override bool AllowsClosing => false;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
 
         // Delay the replies, so that more calls are in flight when the provider is closed.
-        worker.Access.DelayReplies(Between(random, 5, 25));
+        worker.Access.DelayReplies(RandomDuration(random, 5, 25));
         for (var round = 0; round < Rounds; round++)
         {
             var prefix = ProbeLocks.NewPrefix(random);
-            await worker.TellAsync(FormattableString.Invariant($"close {prefix} {random.Next(100, 300)}"));
-            await ProbeLocks.FindStuckAsync(arena, worker, prefix);
+            await worker.SendAsync(FormattableString.Invariant($"close {prefix} {random.Next(100, 300)}"));
+            await ProbeLocks.FindStuckAsync(environment, worker, prefix);
         }
 
         worker.Access.DelayReplies(TimeSpan.Zero);

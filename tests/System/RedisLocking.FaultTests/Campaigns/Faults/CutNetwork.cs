@@ -20,12 +20,12 @@ internal sealed class CutNetwork : CampaignFault
 
     public override string Name { get; }
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var length = Between(random, 100, 3000);
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
+        var length = RandomDuration(random, 100, 3000);
         var breaks = random.Next(2) == 0;
-        var networks = worker.Access.SomeNetworks(random);
+        var networks = worker.Access.PickMinority(random);
         foreach (var network in networks)
             _hold(network);
         await Task.Delay(length);

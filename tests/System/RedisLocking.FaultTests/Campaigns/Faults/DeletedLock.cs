@@ -5,12 +5,12 @@ internal sealed class DeletedLock : CampaignFault
 {
     public override string Name => "DEL of a lock";
 
-    public override string Opens => "the key is deleted";
+    public override string OverlapReason => "the key is deleted";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var key = $"locks:{{{Arena.LockNames[random.Next(Arena.LockNames.Length)]}}}";
-        await SessionLeases.DeleteUnlessHeldAsync(await arena.Servers.PrimaryOfAsync(key), key);
+        var key = $"locks:{{{CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)]}}}";
+        await SessionLeases.DeleteUnlessHeldAsync(await environment.Servers.GetPrimaryAsync(key), key);
         return key;
     }
 }

@@ -7,9 +7,9 @@ internal sealed class SentinelFailover(RedisWithSentinels redis) : CampaignFault
 {
     public override string Name => "failover by Sentinels";
 
-    public override string Opens => "the primary dies, and a grant that no replica has is lost with it";
+    public override string OverlapReason => "the primary dies, and a grant that no replica has is lost with it";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var failed = redis.Primary;
         await redis.FailoverAsync();
@@ -23,14 +23,14 @@ internal sealed class SentinelSwitchOver(RedisWithSentinels redis) : CampaignFau
 {
     public override string Name => "switch-over by a Sentinel";
 
-    public override string Opens => "the primary gives way, and a grant that no replica has is lost with it";
+    public override string OverlapReason => "the primary gives way, and a grant that no replica has is lost with it";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var former = redis.Primary;
+        var previous = redis.Primary;
         await redis.SwitchOverAsync();
-        await Eventually.BecomesTrueAsync(() => former.IsAsync("slave"), "the previous primary is a replica");
-        return former.Endpoint;
+        await Eventually.BecomesTrueAsync(() => previous.IsAsync("slave"), "the previous primary is a replica");
+        return previous.Endpoint;
     }
 }
 
@@ -39,11 +39,11 @@ internal sealed class ClusterFailover(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "failover in the Cluster";
 
-    public override string Opens => "the primary dies, and a grant that no replica has is lost with it";
+    public override string OverlapReason => "the primary dies, and a grant that no replica has is lost with it";
 
     public override bool LosesData => true;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var primary = await cluster.PrimaryOfAsync(random.Next(RedisCluster.Slots));
         await cluster.FailoverAsync(primary);
@@ -61,17 +61,17 @@ internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "takeover in the Cluster";
 
-    public override string Opens => "the primary dies, and a grant that no replica has is lost with it";
+    public override string OverlapReason => "the primary dies, and a grant that no replica has is lost with it";
 
     public override bool LosesData => true;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var primary = await arena.Servers.PrimaryOfAsync(Arena.LockNames[random.Next(Arena.LockNames.Length)]);
+        var primary = await environment.Servers.GetPrimaryAsync(CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)]);
         var replica = await cluster.ReplicaOfAsync(primary);
         await replica.CliAsync("CONFIG", "SET", "masterauth", "cut off");
         await replica.CliAsync("CLIENT", "KILL", "TYPE", "master");
-        await Task.Delay(Between(random, 200, 1500));
+        await Task.Delay(RandomDuration(random, 200, 1500));
 
         await cluster.FailoverAsync(primary, atOnce: true);
         await replica.CliAsync("CONFIG", "SET", "masterauth", "");
@@ -86,7 +86,7 @@ internal sealed class ClusterSwitchOver(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "switch-over in the Cluster";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var primary = await cluster.PrimaryOfAsync(random.Next(RedisCluster.Slots));
         await cluster.SwitchOverAsync(primary);
@@ -100,13 +100,13 @@ internal sealed class MovedSlot(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "moved slot";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var name = Arena.LockNames[random.Next(Arena.LockNames.Length)];
+        var name = CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)];
         var other = random.Next(2);
         var slot = await cluster.SlotOfAsync(name);
         var from = await cluster.PrimaryOfAsync(slot);
-        var others = (await arena.Servers.PrimariesAsync()).Where(node => node != from).ToList();
+        var others = (await environment.Servers.GetPrimariesAsync()).Where(node => node != from).ToList();
         await cluster.MigrateSlotAsync(slot, others[other]);
         return $"slot {slot}";
     }

@@ -4,36 +4,36 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 internal static class FaultSets
 {
     /// <summary>Gets the faults that affect worker processes on any topology.</summary>
-    public static IReadOnlyList<CampaignFault> OfProcesses { get; } =
+    public static IReadOnlyList<CampaignFault> ProcessFaults { get; } =
     [
         PausedWorker.Holder, PausedWorker.Waiter, new BlockedThreadPool(), new KilledWorker(),
         BadApplicationCode.Slow, BadApplicationCode.Blocked, BadApplicationCode.Throwing,
     ];
 
     /// <summary>Gets the faults that affect a worker's connections on topologies that use proxies.</summary>
-    public static IReadOnlyList<CampaignFault> OfConnections { get; } =
+    public static IReadOnlyList<CampaignFault> ConnectionFaults { get; } =
     [
         BadApplicationCode.Slow.InPartition(), BadApplicationCode.Blocked.InPartition(), BadApplicationCode.Throwing.InPartition(),
         new LatePacketsAfterCut(), new LatePacketsOnOneConnection(), SilentConnections.BothWays, SilentConnections.ToWorker,
         new ClosedProvider(), ManyTtls.OnSlowNetwork,
     ];
 
-    /// <summary>Gets the counterparts of the <see cref="OfConnections"/> faults that don't require a proxy.</summary>
+    /// <summary>Gets the counterparts of the <see cref="ConnectionFaults"/> faults that don't require a proxy.</summary>
     public static IReadOnlyList<CampaignFault> WithoutProxies { get; } = [new ClosedProvider(), ManyTtls.OnFastNetwork];
 
     /// <summary>Gets the faults that also apply to topologies with replicas.</summary>
-    public static IReadOnlyList<CampaignFault> OverSeveralServers { get; } =
+    public static IReadOnlyList<CampaignFault> MultiServerFaults { get; } =
     [
-        .. OfProcesses,
+        .. ProcessFaults,
         KilledConnections.Normal, KilledConnections.PubSub, new FullOutputBuffer(),
-        new FlushedData(), new FlushedScripts(), new DeletedLock(), SpoiltCounter.Deleted, SpoiltCounter.Garbage, new FullMemory(),
+        new FlushedData(), new FlushedScripts(), new DeletedLock(), CorruptedCounter.Deleted, CorruptedCounter.Garbage, new FullMemory(),
         new BacklogAndFlush(),
     ];
 
     /// <summary>Gets the faults for a single server behind a proxy. Each topology adds its own restart fault.</summary>
-    public static IReadOnlyList<CampaignFault> OverOneServer { get; } =
+    public static IReadOnlyList<CampaignFault> SingleServerFaults { get; } =
     [
-        .. OverSeveralServers, .. OfConnections,
+        .. MultiServerFaults, .. ConnectionFaults,
         new PausedServer(TimeSpan.FromSeconds(2)), CutNetwork.ToServer, CutNetwork.ToWorker, new SlowNetwork(),
     ];
 }

@@ -5,13 +5,13 @@ internal sealed class FlushedData : CampaignFault
 {
     public override string Name => "FLUSHALL";
 
-    public override string Opens => "the key is deleted";
+    public override string OverlapReason => "the key is deleted";
 
     public override bool LosesData => true;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        foreach (var primary in await arena.Servers.PrimariesAsync())
+        foreach (var primary in await environment.Servers.GetPrimariesAsync())
             await primary.CliAsync("FLUSHALL");
         return "redis";
     }

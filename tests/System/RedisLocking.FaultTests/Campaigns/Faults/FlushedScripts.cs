@@ -5,9 +5,9 @@ internal sealed class FlushedScripts : CampaignFault
 {
     public override string Name => "SCRIPT FLUSH";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        foreach (var primary in await arena.Servers.PrimariesAsync())
+        foreach (var primary in await environment.Servers.GetPrimariesAsync())
             await primary.CliAsync("SCRIPT", "FLUSH");
         return "redis";
     }

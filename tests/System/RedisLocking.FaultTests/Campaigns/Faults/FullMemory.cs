@@ -5,19 +5,19 @@ internal sealed class FullMemory : CampaignFault
 {
     public override string Name => "maxmemory";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var length = Between(random, 200, 2500);
-        await SetAsync(arena, "100kb");
+        var length = RandomDuration(random, 200, 2500);
+        await SetAsync(environment, "100kb");
         await Task.Delay(length);
-        await SetAsync(arena, "0");
+        await SetAsync(environment, "0");
         return "redis";
     }
 
     // Sets the limit on every primary. The fault uses a limit that even an idle server exceeds.
-    private static async Task SetAsync(Arena arena, string limit)
+    private static async Task SetAsync(CampaignEnvironment environment, string limit)
     {
-        foreach (var primary in await arena.Servers.PrimariesAsync())
+        foreach (var primary in await environment.Servers.GetPrimariesAsync())
             await primary.CliAsync("CONFIG", "SET", "maxmemory", limit);
     }
 }

@@ -5,21 +5,21 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// <summary>Publishes messages to a paused worker until its output buffer overflows and the server closes its subscription.</summary>
 internal sealed class FullOutputBuffer : CampaignFault
 {
-    private const int MostMessages = 100;
+    private const int MaxMessages = 100;
 
     private static readonly string Message = new('x', 256 * 1024);
 
     public override string Name => "full output buffer";
 
-    public override bool Stops => true;
+    public override bool StallsProcess => true;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
         worker.Pause();
         try
         {
-            foreach (var primary in await arena.Servers.PrimariesAsync())
+            foreach (var primary in await environment.Servers.GetPrimariesAsync())
                 await FillAsync(primary);
         }
         finally
@@ -36,7 +36,7 @@ internal sealed class FullOutputBuffer : CampaignFault
         await connection.SendAsync("CONFIG", "SET", "client-output-buffer-limit", "pubsub 512kb 512kb 1");
         var channels = (await connection.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Texts;
         var closed = false;
-        for (var sent = 0; !closed && sent < MostMessages; sent++)
+        for (var sent = 0; !closed && sent < MaxMessages; sent++)
         {
             foreach (var channel in channels)
                 closed |= (await connection.SendAsync("PUBLISH", channel!, Message)).Number == 0;

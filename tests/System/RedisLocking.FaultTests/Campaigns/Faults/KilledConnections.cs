@@ -13,9 +13,9 @@ internal sealed class KilledConnections : CampaignFault
 
     public override string Name => $"CLIENT KILL TYPE {_type}";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        foreach (var primary in await arena.Servers.PrimariesAsync())
+        foreach (var primary in await environment.Servers.GetPrimariesAsync())
             await primary.CliAsync("CLIENT", "KILL", "TYPE", _type);
         return "redis";
     }

@@ -7,13 +7,13 @@ internal sealed class LatePacketsAfterCut : ProbedFault
 {
     public override string Name => "late packets after a cut";
 
-    protected override async Task HappenToAsync(CampaignWorker worker, Random random)
+    protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
-        var connections = ConnectionsOf(worker, random);
+        var connections = GetConnections(worker, random);
         connections.ForEach(connection => connection.HoldRequests());
-        await Task.Delay(Between(random, 100, 700));
+        await Task.Delay(RandomDuration(random, 100, 700));
         connections.ForEach(connection => connection.CutClient());
-        await Task.Delay(Between(random, 200, 2500));
+        await Task.Delay(RandomDuration(random, 200, 2500));
         connections.ForEach(connection => connection.PassRequests());
     }
 }
@@ -31,7 +31,7 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
 
     public override string Name => "late packets on one connection";
 
-    protected override async Task HappenToAsync(CampaignWorker worker, Random random)
+    protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
         var networks = worker.Access.Networks.ToList();
         var first = random.Next(100);
@@ -42,12 +42,12 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
         {
             var late = networks.Select(network => network.OpenConnections()).Where(open => open.Count > 0).Select(open => open[round % open.Count]).ToList();
             late.ForEach(connection => connection.HoldRequests());
-            await Task.Delay(Between(random, 300, 1100));
+            await Task.Delay(RandomDuration(random, 300, 1100));
             late.ForEach(connection => connection.PassRequests());
         }
 
         worker.Access.DelayReplies(TimeSpan.Zero);
         await Task.Delay(Delay);
-        await PartitionAsync(worker, Between(random, 1000, 2000));
+        await PartitionAsync(worker, RandomDuration(random, 1000, 2000));
     }
 }

@@ -12,13 +12,13 @@ internal sealed class ManyTtls(string name) : CampaignFault
 
     public override bool AllowsClosing => false;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
         var prefix = ProbeLocks.NewPrefix(random);
-        worker.Access.DelayReplies(Between(random, 35, 55));
-        await worker.TellAsync($"ttls {prefix}");
-        await ProbeLocks.FindStuckAsync(arena, worker, prefix);
+        worker.Access.DelayReplies(RandomDuration(random, 35, 55));
+        await worker.SendAsync($"ttls {prefix}");
+        await ProbeLocks.FindStuckAsync(environment, worker, prefix);
         worker.Access.DelayReplies(TimeSpan.Zero);
         return worker.Name;
     }

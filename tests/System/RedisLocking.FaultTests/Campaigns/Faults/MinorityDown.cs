@@ -13,10 +13,10 @@ internal sealed class MinorityDown : CampaignFault
 
     public override string Name => _killed ? "minority restarted without its data" : "minority stopped";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var length = Between(random, 100, 3000);
-        var servers = arena.Servers.All.ToArray();
+        var length = RandomDuration(random, 100, 3000);
+        var servers = environment.Servers.All.ToArray();
         random.Shuffle(servers);
         servers = servers[..((servers.Length - 1) / 2)];
         foreach (var server in servers)

@@ -5,29 +5,29 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// <summary>Pauses a worker that holds or waits for a lock, for less or more than the TTL.</summary>
 internal sealed class PausedWorker : CampaignFault
 {
-    private static readonly TimeSpan ToFindOne = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Func<CampaignWorker, bool> _isReady;
 
-    private PausedWorker(string who, Func<CampaignWorker, bool> isReady)
+    private PausedWorker(string role, Func<CampaignWorker, bool> isReady)
     {
-        Name = $"stopped {who}";
+        Name = $"stopped {role}";
         _isReady = isReady;
     }
 
-    public static PausedWorker Holder { get; } = new("holder", worker => worker.Holds);
+    public static PausedWorker Holder { get; } = new("holder", worker => worker.IsHolding);
 
-    public static PausedWorker Waiter { get; } = new("waiter", worker => worker.Waits);
+    public static PausedWorker Waiter { get; } = new("waiter", worker => worker.IsWaiting);
 
     public override string Name { get; }
 
-    public override bool Stops => true;
+    public override bool StallsProcess => true;
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var length = Between(random, 200, 3000);
-        for (var began = Clock.Now; !_isReady(worker) && Clock.Now - began < ToFindOne;)
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
+        var length = RandomDuration(random, 200, 3000);
+        for (var started = Clock.Now; !_isReady(worker) && Clock.Now - started < ReadyTimeout;)
             await Task.Delay(1);
         worker.Pause();
         await Task.Delay(length);

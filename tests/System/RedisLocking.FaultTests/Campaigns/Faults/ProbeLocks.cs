@@ -7,25 +7,25 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 internal static class ProbeLocks
 {
     // This allows for multiple sweeps, which run every 5 seconds.
-    private static readonly TimeSpan UntilSwept = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SweepTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     public static string NewPrefix(Random random) => FormattableString.Invariant($"{CampaignRules.ProbePrefix}{random.Next()}-");
 
     /// <summary>Waits until the worker's calls for these locks have completed and none of the locks remain in Redis. Records a failure on timeout.</summary>
-    public static async Task FindStuckAsync(Arena arena, CampaignWorker worker, string prefix)
+    public static async Task FindStuckAsync(CampaignEnvironment environment, CampaignWorker worker, string prefix)
     {
-        for (var began = Clock.Now; !worker.HasEnded;)
+        for (var started = Clock.Now; !worker.HasExited;)
         {
-            await Task.Delay(BetweenLooks);
-            var haveEnded = worker.HasProbed(prefix);
-            var left = (await arena.Servers.LockNamesAsync()).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
-            if (haveEnded && left.Count == 0)
+            await Task.Delay(PollInterval);
+            var haveCompleted = worker.HasProbed(prefix);
+            var left = (await environment.Servers.LockNamesAsync()).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+            if (haveCompleted && left.Count == 0)
                 return;
-            if (Clock.Now - began < UntilSwept)
+            if (Clock.Now - started < SweepTimeout)
                 continue;
 
-            if (!haveEnded)
+            if (!haveCompleted)
                 worker.Record(new Failed(Clock.Now, worker.Name, $"a call for a lock {prefix}* hangs"));
             left.ForEach(name => worker.Record(new Stuck(Clock.Now, worker.Name, name)));
             return;

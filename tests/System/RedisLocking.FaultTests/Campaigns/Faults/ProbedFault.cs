@@ -9,38 +9,38 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// </summary>
 internal abstract class ProbedFault : CampaignFault
 {
-    private static readonly TimeSpan ToGetALock = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AcquireTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     public sealed override bool AllowsClosing => false;
 
-    public sealed override async Task<string> HappenAsync(Arena arena, Random random)
+    public sealed override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
         var prefix = ProbeLocks.NewPrefix(random);
 
         // Skip probes on topologies without proxies. They have replicas, so a failover can lose a release and leave the lock held for its TTL.
         var probes = worker.Access.Networks.Count > 0;
         if (probes)
-            await worker.TellAsync($"probe {prefix}");
-        await HappenToAsync(worker, random);
-        await worker.TellAsync("heal");
+            await worker.SendAsync($"probe {prefix}");
+        await InjectIntoAsync(worker, random);
+        await worker.SendAsync("heal");
         if (probes)
-            await ProbeLocks.FindStuckAsync(arena, worker, prefix);
+            await ProbeLocks.FindStuckAsync(environment, worker, prefix);
         return worker.Name;
     }
 
     /// <summary>Injects the fault and then restores the network. The caller restores the worker afterward.</summary>
-    protected abstract Task HappenToAsync(CampaignWorker worker, Random random);
+    protected abstract Task InjectIntoAsync(CampaignWorker worker, Random random);
 
     /// <summary>Makes the worker hold its leases until they're lost, and waits briefly for it to acquire one.</summary>
     protected static async Task KeepLeasesAsync(CampaignWorker worker)
     {
-        await worker.TellAsync("stay");
-        var began = Clock.Now;
+        await worker.SendAsync("stay");
+        var started = Clock.Now;
         do
-            await Task.Delay(BetweenLooks);
-        while (!worker.Holds && Clock.Now - began < ToGetALock);
+            await Task.Delay(PollInterval);
+        while (!worker.IsHolding && Clock.Now - started < AcquireTimeout);
     }
 
     /// <summary>Holds all of the worker's requests, to every server of a quorum, so that its leases are lost.</summary>
@@ -54,6 +54,6 @@ internal abstract class ProbedFault : CampaignFault
     }
 
     /// <summary>Returns the worker's open connections. For a quorum, returns the connections to either a minority or all of the servers.</summary>
-    protected static List<OpenConnection> ConnectionsOf(CampaignWorker worker, Random random) =>
-        [.. (random.Next(2) == 0 ? worker.Access.Networks : worker.Access.SomeNetworks(random)).SelectMany(network => network.OpenConnections())];
+    protected static List<OpenConnection> GetConnections(CampaignWorker worker, Random random) =>
+        [.. (random.Next(2) == 0 ? worker.Access.Networks : worker.Access.PickMinority(random)).SelectMany(network => network.OpenConnections())];
 }

@@ -19,17 +19,17 @@ internal sealed class SilentConnections : ProbedFault
 
     public override string Name => _requestsArrive ? "silent connections to a worker" : "silent connections both ways";
 
-    protected override async Task HappenToAsync(CampaignWorker worker, Random random)
+    protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
         if (random.Next(2) == 0)
             await KeepLeasesAsync(worker);
-        var connections = ConnectionsOf(worker, random);
+        var connections = GetConnections(worker, random);
         connections.ForEach(connection => connection.HoldReplies());
         if (!_requestsArrive)
             connections.ForEach(connection => connection.HoldRequests());
 
         // The first call fails after 2 s. The client is replaced 2 s later, and closed after another second.
-        await Task.Delay(Between(random, 5500, 7000));
+        await Task.Delay(RandomDuration(random, 5500, 7000));
         connections.ForEach(connection => connection.Drop());
     }
 }

@@ -5,13 +5,13 @@ internal sealed class SlowNetwork : CampaignFault
 {
     public override string Name => "slow network";
 
-    public override async Task<string> HappenAsync(Arena arena, Random random)
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var delay = Between(random, 5, 400);
-        var length = Between(random, 500, 3000);
+        var worker = environment.Workers[random.Next(environment.Workers.Count)];
+        var delay = RandomDuration(random, 5, 400);
+        var length = RandomDuration(random, 500, 3000);
         var isToServer = random.Next(2) == 0;
-        var networks = worker.Access.SomeNetworks(random);
+        var networks = worker.Access.PickMinority(random);
         foreach (var network in networks)
             (network.DelayToServer, network.DelayToClient) = isToServer ? (delay, TimeSpan.Zero) : (TimeSpan.Zero, delay);
         await Task.Delay(length);

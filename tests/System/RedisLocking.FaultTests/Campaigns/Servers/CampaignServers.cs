@@ -14,19 +14,19 @@ internal abstract class CampaignServers : IAsyncDisposable
     public abstract IReadOnlyList<CampaignFault> Faults { get; }
 
     /// <summary>Gets a value indicating whether a server that has lost its data grants no locks for one lease TTL.</summary>
-    public virtual bool AreHeldOff => false;
+    public virtual bool HasRestartHoldOff => false;
 
     /// <summary>Returns how far a fencing token counter can be ahead of its server's clock. The scripts keep it within about 2.5 ms.</summary>
-    public virtual TimeSpan MostTokenLead(TimeSpan holdOff) => TimeSpan.FromMilliseconds(10);
+    public virtual TimeSpan MaxTokenLead(TimeSpan holdOff) => TimeSpan.FromMilliseconds(10);
 
     /// <summary>Creates the connection settings and proxies for a new worker.</summary>
     public abstract WorkerAccess Connect();
 
     /// <summary>Returns the current primaries.</summary>
-    public abstract Task<IReadOnlyList<RedisServer>> PrimariesAsync();
+    public abstract Task<IReadOnlyList<RedisServer>> GetPrimariesAsync();
 
     /// <summary>Returns the primary that is responsible for a key.</summary>
-    public abstract Task<RedisServer> PrimaryOfAsync(string key);
+    public abstract Task<RedisServer> GetPrimaryAsync(string key);
 
     public abstract ValueTask DisposeAsync();
 
@@ -34,7 +34,7 @@ internal abstract class CampaignServers : IAsyncDisposable
     public async Task<IReadOnlyList<string>> KeysAsync()
     {
         var keys = new List<string>();
-        foreach (var primary in await PrimariesAsync())
+        foreach (var primary in await GetPrimariesAsync())
             keys.AddRange((await primary.AskAsync("KEYS", "*")).Texts.Select(key => key!));
         return keys;
     }

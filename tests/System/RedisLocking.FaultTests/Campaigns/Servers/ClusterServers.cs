@@ -12,20 +12,20 @@ internal sealed class ClusterServers : CampaignServers
     private ClusterServers(RedisCluster cluster, bool isGuarded)
     {
         _cluster = cluster;
-        AreHeldOff = isGuarded;
+        HasRestartHoldOff = isGuarded;
     }
 
     public override IReadOnlyList<RedisServer> All => _cluster.Nodes;
 
     public override IReadOnlyList<CampaignFault> Faults =>
     [
-        .. AreHeldOff ? [PausedWorker.Holder, new KilledWorker(), KilledConnections.Normal, new FlushedData()] : FaultSets.OverSeveralServers,
+        .. HasRestartHoldOff ? [PausedWorker.Holder, new KilledWorker(), KilledConnections.Normal, new FlushedData()] : FaultSets.MultiServerFaults,
         .. FaultSets.WithoutProxies,
         new PausedServer(TimeSpan.FromMilliseconds(500)), new ClusterFailover(_cluster), new ClusterSwitchOver(_cluster), new MovedSlot(_cluster),
         new ClusterTakeover(_cluster),
     ];
 
-    public override bool AreHeldOff { get; }
+    public override bool HasRestartHoldOff { get; }
 
     public static async Task<CampaignServers> StartAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: false);
 
@@ -34,9 +34,9 @@ internal sealed class ClusterServers : CampaignServers
     /// </summary>
     public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: true);
 
-    public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = AreHeldOff, ReplicaAcks = AreHeldOff ? 1 : 0 };
+    public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = HasRestartHoldOff, ReplicaAcks = HasRestartHoldOff ? 1 : 0 };
 
-    public override async Task<IReadOnlyList<RedisServer>> PrimariesAsync()
+    public override async Task<IReadOnlyList<RedisServer>> GetPrimariesAsync()
     {
         var primaries = new List<RedisServer>();
         foreach (var node in All.Where(node => node.IsRunning))
@@ -48,7 +48,7 @@ internal sealed class ClusterServers : CampaignServers
         return primaries;
     }
 
-    public override async Task<RedisServer> PrimaryOfAsync(string key) => await _cluster.PrimaryOfAsync(await _cluster.SlotOfAsync(key));
+    public override async Task<RedisServer> GetPrimaryAsync(string key) => await _cluster.PrimaryOfAsync(await _cluster.SlotOfAsync(key));
 
     public override ValueTask DisposeAsync() => _cluster.DisposeAsync();
 }

@@ -24,12 +24,12 @@ internal sealed class GuardedPair : CampaignServers
 
     public override IReadOnlyList<CampaignFault> Faults =>
     [
-        .. FaultSets.OverSeveralServers, .. FaultSets.WithoutProxies,
-        new ForgetfulPromotion("failover behind the name", this, FailoverAsync),
-        new ForgetfulPromotion("failback behind open connections", this, FailbackAsync),
+        .. FaultSets.MultiServerFaults, .. FaultSets.WithoutProxies,
+        new StaleReplicaPromotion("failover behind the name", this, FailoverAsync),
+        new StaleReplicaPromotion("failback behind open connections", this, FailbackAsync),
     ];
 
-    public override bool AreHeldOff => true;
+    public override bool HasRestartHoldOff => true;
 
     public static async Task<CampaignServers> StartAsync()
     {
@@ -57,9 +57,9 @@ internal sealed class GuardedPair : CampaignServers
 
     public override WorkerAccess Connect() => new(_redis.Name.Endpoint) { IsHeldOff = true };
 
-    public override Task<IReadOnlyList<RedisServer>> PrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_primary]);
+    public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_primary]);
 
-    public override Task<RedisServer> PrimaryOfAsync(string key) => Task.FromResult(_primary);
+    public override Task<RedisServer> GetPrimaryAsync(string key) => Task.FromResult(_primary);
 
     public override ValueTask DisposeAsync() => _redis.DisposeAsync();
 

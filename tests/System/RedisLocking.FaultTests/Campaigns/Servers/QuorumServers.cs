@@ -14,11 +14,11 @@ internal sealed class QuorumServers : CampaignServers
     public override IReadOnlyList<RedisServer> All => _servers;
 
     public override IReadOnlyList<CampaignFault> Faults { get; } =
-        [.. FaultSets.OverOneServer, RestartedServer.WithoutData, MinorityDown.Stopped, MinorityDown.Killed];
+        [.. FaultSets.SingleServerFaults, RestartedServer.WithoutData, MinorityDown.Stopped, MinorityDown.Killed];
 
-    public override bool AreHeldOff => true;
+    public override bool HasRestartHoldOff => true;
 
-    public override TimeSpan MostTokenLead(TimeSpan holdOff) => base.MostTokenLead(holdOff) + (holdOff / 2);
+    public override TimeSpan MaxTokenLead(TimeSpan holdOff) => base.MaxTokenLead(holdOff) + (holdOff / 2);
 
     public static async Task<CampaignServers> StartAsync()
     {
@@ -35,12 +35,12 @@ internal sealed class QuorumServers : CampaignServers
     public override WorkerAccess Connect()
     {
         TcpProxy[] networks = [.. _servers.Select(server => TcpProxy.Start(server.Port))];
-        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), Trusted: null, networks) { IsHeldOff = true };
+        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks) { IsHeldOff = true };
     }
 
-    public override Task<IReadOnlyList<RedisServer>> PrimariesAsync() => Task.FromResult(All);
+    public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult(All);
 
-    public override Task<RedisServer> PrimaryOfAsync(string key) => Task.FromResult(_servers[0]);
+    public override Task<RedisServer> GetPrimaryAsync(string key) => Task.FromResult(_servers[0]);
 
     public override async ValueTask DisposeAsync()
     {

@@ -14,7 +14,7 @@ internal sealed class ServersWithSentinels : CampaignServers
     public override IReadOnlyList<RedisServer> All => _redis.Servers;
 
     public override IReadOnlyList<CampaignFault> Faults =>
-        [.. FaultSets.OverSeveralServers, .. FaultSets.WithoutProxies, new SentinelFailover(_redis), new SentinelSwitchOver(_redis)];
+        [.. FaultSets.MultiServerFaults, .. FaultSets.WithoutProxies, new SentinelFailover(_redis), new SentinelSwitchOver(_redis)];
 
     public static async Task<CampaignServers> StartAsync()
     {
@@ -25,9 +25,9 @@ internal sealed class ServersWithSentinels : CampaignServers
 
     public override WorkerAccess Connect() => new(_redis.ConnectionString);
 
-    public override Task<IReadOnlyList<RedisServer>> PrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_redis.Primary]);
+    public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_redis.Primary]);
 
-    public override Task<RedisServer> PrimaryOfAsync(string key) => Task.FromResult(_redis.Primary);
+    public override Task<RedisServer> GetPrimaryAsync(string key) => Task.FromResult(_redis.Primary);
 
     public override ValueTask DisposeAsync() => _redis.DisposeAsync();
 }

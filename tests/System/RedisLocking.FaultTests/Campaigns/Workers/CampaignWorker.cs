@@ -9,15 +9,15 @@ namespace RedisLocking.FaultTests.Campaigns.Workers;
 internal sealed class CampaignWorker : IAsyncDisposable
 {
     // This exceeds the maximum wait plus the tolerance of the checks, so that the checks report a wait that hangs.
-    private static readonly TimeSpan ToStop = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(50);
 
     private readonly WorkerProcess _process;
     private readonly Task _reading;
     private readonly List<HistoryEvent> _events = [];
     private readonly Dictionary<int, string> _waiting = [], _holding = [];
     private readonly Lock _gate = new();
-    private TimeSpan? _ended;
-    private volatile bool _isEnding;
+    private TimeSpan? _exitedAt;
+    private volatile bool _isStopping;
 
     private CampaignWorker(string name, WorkerProcess process, WorkerAccess access)
     {
@@ -32,10 +32,10 @@ internal sealed class CampaignWorker : IAsyncDisposable
     /// <summary>Gets the worker's connection settings and proxies.</summary>
     public WorkerAccess Access { get; }
 
-    public bool HasEnded => _reading.IsCompleted;
+    public bool HasExited => _reading.IsCompleted;
 
     /// <summary>Gets a value indicating whether the worker has reported that it holds a lock other than a probe lock.</summary>
-    public bool Holds
+    public bool IsHolding
     {
         get
         {
@@ -45,7 +45,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
     }
 
     /// <summary>Gets a value indicating whether the worker has a pending acquire attempt.</summary>
-    public bool Waits
+    public bool IsWaiting
     {
         get
         {
@@ -58,10 +58,10 @@ internal sealed class CampaignWorker : IAsyncDisposable
         string name, int seed, CampaignPlan plan, WorkerAccess access, RedisServer register, bool releasesInBackground)
     {
         const string Flows = "3";
-        string[] trusted = access.Trusted is { } hash ? [hash] : [];
+        string[] trusted = access.TrustedCertificateHash is { } hash ? [hash] : [];
         string[] arguments =
         [
-            "campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.LongestHold), register.Endpoint,
+            "campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.MaxHoldTime), register.Endpoint,
             $"{access.IsHeldOff}", Text(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
         ];
         return new CampaignWorker(name, await WorkerProcess.StartAsync(access.ConnectionString, arguments), access);
@@ -69,21 +69,21 @@ internal sealed class CampaignWorker : IAsyncDisposable
 
     public void Pause()
     {
-        if (!HasEnded)
+        if (!HasExited)
             _process.Pause();
     }
 
     public void Resume()
     {
-        if (!HasEnded)
+        if (!HasExited)
             _process.Resume();
     }
 
     /// <summary>Blocks the worker's thread pool for the specified time.</summary>
-    public Task StarveAsync(TimeSpan length) => TellAsync($"starve {Milliseconds(length)}");
+    public Task StarveAsync(TimeSpan length) => SendAsync($"starve {Milliseconds(length)}");
 
     /// <summary>Makes the worker close its provider under load after the delay, and continue with a new one.</summary>
-    public Task ReplaceProviderAsync(TimeSpan delay) => TellAsync($"replace {Milliseconds(delay)}");
+    public Task ReplaceProviderAsync(TimeSpan delay) => SendAsync($"replace {Milliseconds(delay)}");
 
     /// <summary>Returns whether the worker has reported that it holds the specified lock.</summary>
     public bool HoldsLock(string name)
@@ -93,9 +93,9 @@ internal sealed class CampaignWorker : IAsyncDisposable
     }
 
     /// <summary>Sends a command. See the worker's <c>Commands</c> class.</summary>
-    public async Task TellAsync(string command)
+    public async Task SendAsync(string command)
     {
-        Record(new Told(Clock.Now, Name, command));
+        Record(new CommandSent(Clock.Now, Name, command));
         try
         {
             await _process.SendAsync(command);
@@ -110,26 +110,26 @@ internal sealed class CampaignWorker : IAsyncDisposable
     public bool HasProbed(string prefix)
     {
         lock (_gate)
-            return _events.FindLast(one => one is Probed) is Probed last && last.Prefix == prefix;
+            return _events.FindLast(historyEvent => historyEvent is Probed) is Probed last && last.Prefix == prefix;
     }
 
     public int CountGrants()
     {
         lock (_gate)
-            return _events.Count(one => one is Granted);
+            return _events.Count(historyEvent => historyEvent is Granted);
     }
 
-    public void Record(HistoryEvent one)
+    public void Record(HistoryEvent historyEvent)
     {
         lock (_gate)
-            Add(one);
+            Add(historyEvent);
     }
 
     /// <summary>Kills the worker and records the time at which it stopped holding its locks.</summary>
     public async Task KillAsync()
     {
-        _isEnding = true;
-        _ended ??= Clock.Now;
+        _isStopping = true;
+        _exitedAt ??= Clock.Now;
         await _process.KillAsync();
         await _reading.WithPatience();
     }
@@ -137,9 +137,9 @@ internal sealed class CampaignWorker : IAsyncDisposable
     /// <summary>Makes the worker finish its pending work, and waits until it exits.</summary>
     public async Task StopAsync()
     {
-        _isEnding = true;
-        await TellAsync("stop");
-        if (await Task.WhenAny(_reading, Task.Delay(ToStop)) != _reading)
+        _isStopping = true;
+        await SendAsync("stop");
+        if (await Task.WhenAny(_reading, Task.Delay(StopTimeout)) != _reading)
         {
             Record(new Failed(Clock.Now, Name, "it did not stop, because a call hangs"));
             await KillAsync();
@@ -149,7 +149,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
     }
 
     /// <summary>Returns all events of the worker. The worker must have exited.</summary>
-    public IEnumerable<HistoryEvent> Events() => [.. _events, new Ended(_ended ?? throw new InvalidOperationException($"{Name} has not exited."), Name)];
+    public IEnumerable<HistoryEvent> Events() => [.. _events, new Exited(_exitedAt ?? throw new InvalidOperationException($"{Name} has not exited."), Name)];
 
     public async ValueTask DisposeAsync()
     {
@@ -165,32 +165,32 @@ internal sealed class CampaignWorker : IAsyncDisposable
     {
         while (await _process.NextLineOrEndAsync() is { } line)
         {
-            if (EventLine.IsWhole(line))
+            if (EventLine.IsComplete(line))
                 Record(EventLine.Parse(Name, line));
         }
 
-        if (!_isEnding)
+        if (!_isStopping)
             Record(new Failed(Clock.Now, Name, "it crashed; see the standard error"));
-        _ended ??= Clock.Now;
+        _exitedAt ??= Clock.Now;
     }
 
-    private void Add(HistoryEvent one)
+    private void Add(HistoryEvent historyEvent)
     {
-        _events.Add(one);
-        switch (one)
+        _events.Add(historyEvent);
+        switch (historyEvent)
         {
-            case Asked { IsProbe: false } asked:
-                _waiting.Add(asked.Ask, asked.Lock);
+            case Requested { IsProbe: false } asked:
+                _waiting.Add(asked.AttemptId, asked.Lock);
                 break;
             case Granted granted:
-                if (_waiting.Remove(granted.Ask, out var name))
-                    _holding.Add(granted.Ask, name);
+                if (_waiting.Remove(granted.AttemptId, out var name))
+                    _holding.Add(granted.AttemptId, name);
                 break;
             case Refused or Unavailable:
-                _waiting.Remove(((AskEvent)one).Ask);
+                _waiting.Remove(((AttemptEvent)historyEvent).AttemptId);
                 break;
             case Releasing or Lost or Released:
-                _holding.Remove(((AskEvent)one).Ask);
+                _holding.Remove(((AttemptEvent)historyEvent).AttemptId);
                 break;
         }
     }

@@ -7,7 +7,7 @@ namespace RedisLocking.FaultTests.Campaigns.Workers;
 internal static class EventLine
 {
     /// <summary>Returns whether a line is complete. A killed process might have written only part of its last line.</summary>
-    public static bool IsWhole(string line) => line.EndsWith(" .", StringComparison.Ordinal);
+    public static bool IsComplete(string line) => line.EndsWith(" .", StringComparison.Ordinal);
 
     /// <summary>Parses one event line.</summary>
     /// <exception cref="InvalidDataException">The line isn't a valid event.</exception>
@@ -17,25 +17,25 @@ internal static class EventLine
         var at = Clock.At(long.Parse(words[1], CultureInfo.InvariantCulture));
         return words switch
         {
-            ["asked", _, var ask, var name, var kind, var wait, var minHold] =>
-                new Asked(at, process, Number(ask), name, KindOf(kind), Milliseconds(wait)) { MinHold = Milliseconds(minHold) },
-            ["granted", _, var ask, var id, var token] => new Granted(at, process, Number(ask), id, Long(token)),
-            ["refused", _, var ask] => new Refused(at, process, Number(ask)),
-            ["unavailable", _, var ask] => new Unavailable(at, process, Number(ask)),
-            ["kept", _, var ask] => new Kept(at, process, Number(ask)),
-            ["lost", _, var ask] => new Lost(at, process, Number(ask)),
-            ["releasing", _, var ask] => new Releasing(at, process, Number(ask)),
-            ["released", _, var ask, var outcome] => new Released(at, process, Number(ask), ReleaseOf(outcome)),
-            ["wrote", _, var name, var token, var outcome, var sent] => new Wrote(at, process, name, Long(token), WriteOf(outcome), Clock.At(Long(sent))),
-            ["figures", _, var threads, var timers, var heap] => new Figures(at, process, Number(threads), Number(timers), Long(heap)),
-            ["closed", _, var began] => new Closed(at, process, Clock.At(Long(began))),
+            ["asked", _, var attemptId, var name, var kind, var wait, var minHold] =>
+                new Requested(at, process, Number(attemptId), name, ParseKind(kind), Milliseconds(wait)) { MinHold = Milliseconds(minHold) },
+            ["granted", _, var attemptId, var id, var token] => new Granted(at, process, Number(attemptId), id, Long(token)),
+            ["refused", _, var attemptId] => new Refused(at, process, Number(attemptId)),
+            ["unavailable", _, var attemptId] => new Unavailable(at, process, Number(attemptId)),
+            ["kept", _, var attemptId] => new StillHeld(at, process, Number(attemptId)),
+            ["lost", _, var attemptId] => new Lost(at, process, Number(attemptId)),
+            ["releasing", _, var attemptId] => new Releasing(at, process, Number(attemptId)),
+            ["released", _, var attemptId, var outcome] => new Released(at, process, Number(attemptId), ParseReleaseOutcome(outcome)),
+            ["wrote", _, var name, var token, var outcome, var sent] => new Wrote(at, process, name, Long(token), ParseWriteOutcome(outcome), Clock.At(Long(sent))),
+            ["figures", _, var threads, var timers, var heap] => new ResourceUsage(at, process, Number(threads), Number(timers), Long(heap)),
+            ["closed", _, var startedAt] => new Closed(at, process, Clock.At(Long(startedAt))),
             ["probed", _, var prefix] => new Probed(at, process, prefix),
-            ["failed", _, .. var why] => new Failed(at, process, string.Join(' ', why)),
+            ["failed", _, .. var reason] => new Failed(at, process, string.Join(' ', reason)),
             _ => throw new InvalidDataException($"{process} wrote an unknown event: {line}"),
         };
     }
 
-    private static HeldAs KindOf(string kind) => kind.Split(':') switch
+    private static HeldAs ParseKind(string kind) => kind.Split(':') switch
     {
         ["mutex"] => HeldAs.Mutex,
         ["read"] => HeldAs.Reader,
@@ -44,14 +44,14 @@ internal static class EventLine
         _ => throw new InvalidDataException($"'{kind}' is not a valid lock type."),
     };
 
-    private static ReleaseOutcome ReleaseOf(string word) => word switch
+    private static ReleaseOutcome ParseReleaseOutcome(string word) => word switch
     {
         "ours" => ReleaseOutcome.Ours,
         "not-ours" => ReleaseOutcome.NotOurs,
         _ => ReleaseOutcome.Unknown,
     };
 
-    private static WriteOutcome WriteOf(string word) => word switch
+    private static WriteOutcome ParseWriteOutcome(string word) => word switch
     {
         "accepted" => WriteOutcome.Accepted,
         "refused" => WriteOutcome.Refused,

@@ -4,9 +4,9 @@ namespace RedisLocking.FaultTests.Campaigns.Workers;
 
 /// <summary>Describes how a worker connects to Redis.</summary>
 /// <param name="ConnectionString">The connection string.</param>
-/// <param name="Trusted">The hash of the TLS certificate to trust, if any.</param>
+/// <param name="TrustedCertificateHash">The hash of the TLS certificate to trust, if any.</param>
 /// <param name="Networks">The proxy for each server, if network faults are injected.</param>
-internal sealed record WorkerAccess(string ConnectionString, string? Trusted = null, params IReadOnlyList<TcpProxy> Networks) : IAsyncDisposable
+internal sealed record WorkerAccess(string ConnectionString, string? TrustedCertificateHash = null, params IReadOnlyList<TcpProxy> Networks) : IAsyncDisposable
 {
     /// <summary>Gets a value indicating whether the worker sets <c>RestartHoldOff</c>.</summary>
     public bool IsHeldOff { get; init; }
@@ -15,7 +15,7 @@ internal sealed record WorkerAccess(string ConnectionString, string? Trusted = n
     public int ReplicaAcks { get; init; }
 
     /// <summary>Returns the proxy of a single server, or the proxies of a random largest minority of a quorum.</summary>
-    public IReadOnlyList<TcpProxy> SomeNetworks(Random random)
+    public IReadOnlyList<TcpProxy> PickMinority(Random random)
     {
         var networks = Networks.ToArray();
         random.Shuffle(networks);

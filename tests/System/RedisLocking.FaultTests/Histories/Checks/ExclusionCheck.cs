@@ -4,7 +4,7 @@ namespace RedisLocking.FaultTests.Histories.Checks;
 /// Checks that conflicting leases don't overlap. An overlap is allowed only within a fault window, and only if the later acquisition has the greater
 /// fencing token.
 /// </summary>
-internal sealed class ExclusionCheck(IReadOnlyList<Window> windows) : IHistoryCheck, IDocumentedDoubleHolds
+internal sealed class ExclusionCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck, IDocumentedDoubleHolds
 {
     public string Name => "one holder at a time";
 
@@ -21,8 +21,8 @@ internal sealed class ExclusionCheck(IReadOnlyList<Window> windows) : IHistoryCh
                 held.RemoveAll(before => before.Until <= later.From);
                 foreach (var earlier in held.Where(later.Excludes))
                 {
-                    if (Complain(earlier, later) is { } sentence)
-                        yield return Violation.Of(this, history, sentence, [.. earlier.Events, .. later.Events]);
+                    if (DescribeViolation(earlier, later) is { } message)
+                        yield return Violation.Create(this, history, message, [.. earlier.Events, .. later.Events]);
                     else
                         Documented++;
                 }
@@ -32,9 +32,9 @@ internal sealed class ExclusionCheck(IReadOnlyList<Window> windows) : IHistoryCh
         }
     }
 
-    private string? Complain(Lease earlier, Lease later)
+    private string? DescribeViolation(Lease earlier, Lease later)
     {
-        var both = $"{earlier.Asked.Process} and {later.Asked.Process} held {later.Lock} at once";
+        var both = $"{earlier.Request.Process} and {later.Request.Process} held {later.Lock} at once";
         if (earlier.Token == later.Token)
             return $"{both}, with one token for both";
 

@@ -12,14 +12,14 @@ internal sealed class FencedRegisterCheck : IHistoryCheck
     {
         foreach (var writes in history.Events.OfType<Wrote>().Where(write => write.Outcome is WriteOutcome.Accepted).GroupBy(write => write.Lock))
         {
-            var answered = new Queue<Wrote>(writes);
+            var completed = new Queue<Wrote>(writes);
             Wrote? greatest = null;
             foreach (var write in writes.OrderBy(write => write.Sent))
             {
-                for (; answered.TryPeek(out var before) && before.At < write.Sent; answered.Dequeue())
+                for (; completed.TryPeek(out var before) && before.At < write.Sent; completed.Dequeue())
                     greatest = greatest?.Token >= before.Token ? greatest : before;
                 if (greatest?.Token > write.Token)
-                    yield return Violation.Of(this, history, $"{write.Lock} accepted token {write.Token} after {greatest.Token}", greatest, write);
+                    yield return Violation.Create(this, history, $"{write.Lock} accepted token {write.Token} after {greatest.Token}", greatest, write);
             }
         }
     }

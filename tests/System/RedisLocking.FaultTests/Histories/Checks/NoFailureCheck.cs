@@ -7,11 +7,11 @@ internal sealed class NoFailureCheck : IHistoryCheck
 
     public IEnumerable<Violation> Find(History history) =>
         history.Events.OfType<Failed>()
-            .Select(failed => Violation.Of(this, history, $"{failed.Process} failed: {failed.Why}", [.. OldestOpenAsk(history, failed), failed]));
+            .Select(failed => Violation.Create(this, history, $"{failed.Process} failed: {failed.Reason}", [.. FindOldestPendingAttempt(history, failed), failed]));
 
     // Returns the oldest incomplete attempt of the process, which is the likely cause of a hang.
-    private static IReadOnlyList<HistoryEvent> OldestOpenAsk(History history, Failed failed) =>
-        history.Asks
-            .Where(story => story[0].Process == failed.Process && !story.Any(one => one is Refused or Unavailable or Released))
-            .MinBy(story => story[0].At) ?? [];
+    private static IReadOnlyList<HistoryEvent> FindOldestPendingAttempt(History history, Failed failed) =>
+        history.Attempts
+            .Where(attempt => attempt[0].Process == failed.Process && !attempt.Any(historyEvent => historyEvent is Refused or Unavailable or Released))
+            .MinBy(attempt => attempt[0].At) ?? [];
 }

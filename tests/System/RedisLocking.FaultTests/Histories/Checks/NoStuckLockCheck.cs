@@ -1,44 +1,44 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>Checks that a lock without a holder doesn't remain in Redis and isn't reported as held.</summary>
-internal sealed class NoStuckLockCheck(TimeSpan patience) : IHistoryCheck
+internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
 {
     // After this time, DisposeAsync stops waiting for acquisitions that have no holder. It stops waiting for releases later.
-    private static readonly TimeSpan ClosingMayGiveUp = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(1);
 
     public string Name => "no lock is stuck";
 
     public IEnumerable<Violation> Find(History history)
     {
-        var asks = history.Asks.ToLookup(story => ((Asked)story[0]).Lock);
+        var attemptsByLock = history.Attempts.ToLookup(attempt => ((Requested)attempt[0]).Lock);
         foreach (var stuck in history.Events.OfType<Stuck>())
         {
-            HistoryEvent[] excerpt = [.. asks[stuck.Lock].SelectMany(story => story), stuck];
-            var first = excerpt.Min(one => one.At);
-            Closed[] closings = [.. history.Events.OfType<Closed>().Where(one => one.Process == stuck.Process && one.At > first && one.Began < stuck.At)];
-            if (closings.All(closed => closed.At - closed.Began < ClosingMayGiveUp))
-                yield return Violation.Of(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
+            HistoryEvent[] excerpt = [.. attemptsByLock[stuck.Lock].SelectMany(attempt => attempt), stuck];
+            var first = excerpt.Min(historyEvent => historyEvent.At);
+            Closed[] closings = [.. history.Events.OfType<Closed>().Where(historyEvent => historyEvent.Process == stuck.Process && historyEvent.At > first && historyEvent.Began < stuck.At)];
+            if (closings.All(closed => closed.At - closed.Began < DisposeTimeout))
+                yield return Violation.Create(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
         }
 
-        foreach (var stories in asks)
+        foreach (var attempts in attemptsByLock)
         {
-            if (stories.ToList() is [[Asked { IsProbe: true }, Refused] only])
-                yield return Violation.Of(this, history, $"{stories.Key} was refused to the only caller that ever asked for it", only);
-            else if (FindLongRefusal(stories) is { } excerpt)
-                yield return Violation.Of(this, history, $"{stories.Key} was refused for more than {patience.TotalSeconds:0} s without a holder", excerpt);
+            if (attempts.ToList() is [[Requested { IsProbe: true }, Refused] only])
+                yield return Violation.Create(this, history, $"{attempts.Key} was refused to the only caller that ever asked for it", only);
+            else if (FindProlongedRejection(attempts) is { } excerpt)
+                yield return Violation.Create(this, history, $"{attempts.Key} was refused for more than {tolerance.TotalSeconds:0} s without a holder", excerpt);
         }
     }
 
     // Detects a process that keeps renewing a lock entry without a lease, which makes the lock outlive any TTL.
-    private HistoryEvent[]? FindLongRefusal(IEnumerable<IReadOnlyList<HistoryEvent>> stories)
+    private HistoryEvent[]? FindProlongedRejection(IEnumerable<IReadOnlyList<HistoryEvent>> attempts)
     {
         IReadOnlyList<HistoryEvent>? first = null;
-        foreach (var (one, story) in stories.SelectMany(story => story.Select(one => (Event: one, Story: story))).OrderBy(pair => pair.Event.At))
+        foreach (var (historyEvent, attempt) in attempts.SelectMany(attempt => attempt.Select(historyEvent => (Event: historyEvent, Story: attempt))).OrderBy(pair => pair.Event.At))
         {
-            if (one is Granted or Kept or Releasing)
+            if (historyEvent is Granted or StillHeld or Releasing)
                 first = null;
-            else if (one is Refused && story[0].At - (first ??= story)[^1].At > patience)
-                return [.. first, .. story];
+            else if (historyEvent is Refused && attempt[0].At - (first ??= attempt)[^1].At > tolerance)
+                return [.. first, .. attempt];
         }
 
         return null;

@@ -8,10 +8,10 @@ internal sealed class NothingLeftCheck(IReadOnlyList<string> keys, string prefix
     public IEnumerable<Violation> Find(History history) =>
         from key in keys
         where key != $"{prefix}:token" && !key.StartsWith($"{prefix}:token:{{", StringComparison.Ordinal)
-        select Violation.Of(this, history, $"{key} was left", LastOf(history, key));
+        select Violation.Create(this, history, $"{key} was left", GetLastLeaseEvents(history, key));
 
     // Returns the events of the last lease on the key's lock, which identify the process that left the key.
-    private IEnumerable<HistoryEvent> LastOf(History history, string key)
+    private IEnumerable<HistoryEvent> GetLastLeaseEvents(History history, string key)
     {
         var last = history.ByLock.Where(leases => key.StartsWith($"{prefix}:{{{leases.Key}}}", StringComparison.Ordinal))
             .SelectMany(leases => leases).LastOrDefault();

@@ -1,7 +1,7 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>Checks that a semaphore never has more holders than permits, except within a fault window.</summary>
-internal sealed class PermitsCheck(IReadOnlyList<Window> windows) : IHistoryCheck, IDocumentedDoubleHolds
+internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck, IDocumentedDoubleHolds
 {
     public string Name => "permits never above n";
 
@@ -13,13 +13,13 @@ internal sealed class PermitsCheck(IReadOnlyList<Window> windows) : IHistoryChec
         foreach (var leases in history.ByLock)
         {
             var held = new List<Lease>();
-            foreach (var newest in leases.Where(lease => lease.WasHeld && !lease.As.IsAlone))
+            foreach (var newest in leases.Where(lease => lease.WasHeld && !lease.As.IsExclusive))
             {
                 held.RemoveAll(before => before.Until <= newest.From);
                 held.Add(newest);
 
                 // Callers can temporarily disagree about the permit count. Use the largest count among the current holders.
-                var tooMany = held.Count - held.Max(lease => lease.As.AtOnce);
+                var tooMany = held.Count - held.Max(lease => lease.As.MaxHolders);
                 if (tooMany <= 0)
                     continue;
 
@@ -27,7 +27,7 @@ internal sealed class PermitsCheck(IReadOnlyList<Window> windows) : IHistoryChec
                 if (windows.Cover(newest.From, end))
                     Documented++;
                 else
-                    yield return Violation.Of(
+                    yield return Violation.Create(
                         this,
                         history,
                         $"{held.Count} held {newest.Lock} at once, each as {newest.As}",

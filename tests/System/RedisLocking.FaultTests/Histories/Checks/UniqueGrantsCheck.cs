@@ -13,10 +13,10 @@ internal sealed class UniqueGrantsCheck : IHistoryCheck
         return
             from same in byId.Concat(byToken)
             where same.Leases.Count > 1
-            select Violation.Of(
+            select Violation.Create(
                 this,
                 history,
                 $"{same.Leases.Count} grants have the {same.What}",
-                same.Leases.SelectMany(lease => new HistoryEvent[] { lease.Asked, lease.Granted }));
+                same.Leases.SelectMany(lease => new HistoryEvent[] { lease.Request, lease.Granted }));
     }
 }

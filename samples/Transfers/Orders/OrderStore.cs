@@ -1,0 +1,46 @@
+using System.Globalization;
+using RedisLocking.Optimistic;
+
+namespace Transfers.Orders;
+
+/// <summary>Stores an order and its lines under one version. A line is added only if the order is unchanged since it was read.</summary>
+public sealed class OrderStore(IVersionedStore store)
+{
+    private const string Head = "head";
+
+    /// <summary>Appends a line to the order.</summary>
+    public async Task AddLineAsync(string order, string text)
+    {
+        var group = store.Group("order:" + order);
+        while (true)
+        {
+            var snapshot = await group.ReadAsync([Head]);
+            var lines = snapshot.Member<int>(Head)?.Value ?? 0;
+            try
+            {
+                await group.ChangeAsync(snapshot.Version, [EntryChange.Put(group.Key(Line(lines)), text), EntryChange.Put(group.Key(Head), lines + 1)]);
+                return;
+            }
+            catch (VersionConflictException)
+            {
+                // Another caller changed the order, so read it again and retry.
+            }
+        }
+    }
+
+    /// <summary>Reads all lines from the same version of the order.</summary>
+    public async Task<IReadOnlyList<string>> ReadAsync(string order)
+    {
+        var group = store.Group("order:" + order);
+        while (true)
+        {
+            var head = await group.ReadAsync([Head]);
+            var names = Enumerable.Range(0, head.Member<int>(Head)?.Value ?? 0).Select(Line).ToList();
+            var lines = await group.ReadAsync(names);
+            if (lines.Version == head.Version)
+                return [.. names.Select(name => lines.Member<string>(name)!.Value)];
+        }
+    }
+
+    private static string Line(int number) => "line:" + number.ToString(CultureInfo.InvariantCulture);
+}

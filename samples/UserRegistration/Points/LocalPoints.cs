@@ -1,0 +1,15 @@
+using Samples.Storage;
+
+namespace UserRegistration.Points;
+
+/// <summary>Stores points in this API's ledger instead of calling the points service.</summary>
+public sealed class LocalPoints(IPointsLedger ledger) : IPoints
+{
+    public Task GrantAsync(PointsGrant grant)
+    {
+        ArgumentNullException.ThrowIfNull(grant);
+        return ledger.GrantAsync(grant.UserId, grant.Points);
+    }
+
+    public Task<int> BalanceAsync(Guid userId) => ledger.BalanceAsync(userId);
+}

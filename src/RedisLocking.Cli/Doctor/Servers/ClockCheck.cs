@@ -1,0 +1,50 @@
+using RedisLocking.Cli.Values;
+
+namespace RedisLocking.Cli.Doctor;
+
+/// <summary>Compares the clocks of the servers with each other and with this machine's clock. Differences within the measurement error are ignored.</summary>
+internal static class ClockCheck
+{
+    private const string Advice = "Run NTP on all machines, set to slew and not to step.";
+
+    // NTP keeps clocks within tens of milliseconds. This value is the clock margin of a 10-second TTL.
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
+
+    public static Verdict Check(IReadOnlyList<Node> nodes)
+    {
+        var known = nodes.Where(node => node.Clock is not null).Select(node => (node.Address, Offset: node.Clock!.Value)).ToList();
+        if (known.Count == 0)
+            return CreateUnknownVerdict(nodes[0]);
+
+        var mostAhead = known.MaxBy(node => node.Offset.Ahead - node.Offset.Error);
+        var mostBehind = known.MinBy(node => node.Offset.Ahead + node.Offset.Error);
+        var difference = mostAhead.Offset.Ahead - mostBehind.Offset.Ahead;
+        if (difference - mostAhead.Offset.Error - mostBehind.Offset.Error > Tolerance)
+        {
+            return Verdict.Warning(
+                $"The clock of {mostAhead.Address} is {DurationText.Rounded(difference)} ahead of the clock of {mostBehind.Address}. "
+                + "After a failover, locks can expire early and fencing tokens can decrease.",
+                Advice);
+        }
+
+        var (address, offset) = known.MaxBy(node => node.Offset.Ahead.Duration() - node.Offset.Error);
+        if (offset.Ahead.Duration() - offset.Error > Tolerance)
+        {
+            var direction = offset.Ahead > TimeSpan.Zero ? "ahead of" : "behind";
+            return Verdict.Warning(
+                $"The clock of {address} is {DurationText.Rounded(offset.Ahead.Duration())} {direction} this machine's. "
+                + "If the server's clock jumps forward, locks expire early.",
+                Advice);
+        }
+
+        if (nodes.FirstOrDefault(node => node.Clock is null) is { } unmeasured)
+            return CreateUnknownVerdict(unmeasured);
+
+        var maxOffset = known.Max(node => node.Offset.Ahead.Duration() + node.Offset.Error);
+        var subject = known.Count == 1 ? "The server is" : "All servers are";
+        return Verdict.Ok($"{subject} within {DurationText.Rounded(maxOffset)} of this machine.");
+    }
+
+    private static Verdict CreateUnknownVerdict(Node node) =>
+        Verdict.Unknown($"{node.Address} does not allow TIME.", "Allow +time, or check with the operator of the server that NTP synchronizes its clock.");
+}

@@ -1,0 +1,19 @@
+using RedisLocking.Connections;
+
+namespace RedisLocking.Cli.Doctor;
+
+/// <summary>Describes the ACL rules that <c>doctor</c> needs to connect. Without them, the permission check can't run and report them.</summary>
+internal static class ConnectionRules
+{
+    public static bool AreMissing(string failure) =>
+        failure.Contains(RefusedLogin.RefusedHandshake, StringComparison.Ordinal) || failure.Contains("NOPERM", StringComparison.Ordinal);
+
+    /// <summary>Returns the commands that add all of these rules, because the first error hides the other missing rules.</summary>
+    public static string GetAdvice(DoctorClient client)
+    {
+        var onServers = $"On each server, run: ACL SETUSER {client.User} +@connection +info";
+        return string.IsNullOrEmpty(client.Options.ServiceName)
+            ? $"{onServers} +cluster; then doctor can list the other rules."
+            : $"{onServers}; on each Sentinel: ACL SETUSER {client.User} {SentinelCheck.Rules}; then doctor can list the other rules.";
+    }
+}

@@ -1,0 +1,25 @@
+using RedisLocking.Cli.Values;
+
+namespace RedisLocking.Cli.Doctor;
+
+/// <summary>Checks the round-trip time to the slowest primary.</summary>
+internal static class LatencyCheck
+{
+    // Round trips inside a region take a few milliseconds.
+    private static readonly TimeSpan WarningThreshold = TimeSpan.FromMilliseconds(50);
+
+    public static Verdict Check(IReadOnlyList<Node> primaries)
+    {
+        var slowest = primaries.MaxBy(Median)!;
+        var target = primaries.Count > 1 ? $" to {slowest.Address}, the slowest primary," : "";
+        var summary = $"A round trip{target} takes {DurationText.Rounded(Median(slowest))} "
+            + $"(the longest of {slowest.RoundTrips.Count}: {DurationText.Rounded(slowest.RoundTrips[^1])}).";
+        return Median(slowest) > WarningThreshold
+            ? Verdict.Warning(
+                $"{summary} Each acquire and each release takes at least that long.",
+                "Run the lock holders closer to the server. 'redislock bench' recommends a TTL.")
+            : Verdict.Ok(summary);
+    }
+
+    private static TimeSpan Median(Node node) => node.RoundTrips[node.RoundTrips.Count / 2];
+}

@@ -1,0 +1,100 @@
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Cli.Doctor;
+
+/// <summary>
+/// Sends every command that a feature needs, and reports all that the ACL denies. The feature tests alone would reveal one missing command at a time, and
+/// would miss the commands that a script calls only rarely.
+/// </summary>
+internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topology survey)
+{
+    private const string ReplicaAdvice = "Each server has its own users, so change the replicas too.";
+    private const string Name = "rights";
+
+    public async Task<Verdict> CheckAsync(CancellationToken cancellationToken)
+    {
+        // If authentication fails, the client continues as the user 'default' if that user has no password.
+        if (client.User is not "default" and var user && (string?)await client.TryExecuteAsync("ACL", "WHOAMI") is "default")
+        {
+            return Verdict.Failed(
+                $"Authentication as '{user}' failed, and all commands ran as 'default', which has no password.", "Correct the user or the password.");
+        }
+
+        var primaries = new List<(string Address, MissingRules Rules)>();
+        foreach (var primary in survey.Primaries)
+            primaries.Add((primary.Address, await FindMissingAsync(primary, cancellationToken)));
+
+        var verdict = Verdict.Combine(primaries.Select(primary => (primary.Address, ToVerdict(primary.Rules))));
+        return verdict.Status == Status.Ok ? verdict : verdict with { Advice = GetAdvice(primaries) };
+    }
+
+    private static Verdict ToVerdict(MissingRules rules) => rules.IsEmpty
+        ? Verdict.Ok("The user has access to all required commands, keys and channels.")
+        : new Verdict(rules.AreEssential ? Status.Failed : Status.Warning, $"The Redis user lacks {rules.Summary}.");
+
+    private string GetAdvice(List<(string Address, MissingRules Rules)> primaries)
+    {
+        var groups = primaries.Where(primary => !primary.Rules.IsEmpty)
+            .GroupBy(primary => primary.Rules.GetAclCommands(client.User), primary => primary.Address, StringComparer.Ordinal).ToList();
+        var commands = primaries.Count == 1
+            ? $": {groups[0].Key}"
+            : $", {string.Join("; ", groups.Select(group => $"on {string.Join(", ", group)}: {group.Key}"))}";
+        var hasReplicas = survey.Nodes.Any(node => !node.IsPrimary || node.ReplicaCount > 0);
+        var replicaNote = hasReplicas ? $"{ReplicaAdvice} " : "";
+        return $"Add the rules for the features that you use. {replicaNote}For all{commands}";
+    }
+
+    private async Task<MissingRules> FindMissingAsync(Node primary, CancellationToken cancellationToken)
+    {
+        var tried = new List<TriedCommand>();
+        foreach (var permissions in Permissions.All.Where(feature => !feature.NeedsReplicas || primary.ReplicaCount is not 0))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            tried.AddRange(await Task.WhenAll(permissions.TestCommands.Select(words => TryAsync(primary, permissions, words)).ToList()));
+        }
+
+        return new MissingRules(tried);
+    }
+
+    private async Task<TriedCommand> TryAsync(Node primary, Permissions permissions, string[] words)
+    {
+        var area = permissions.IsForStore ? sandbox.StoreArea : sandbox.LockArea;
+        var channel = RedisChannel.Literal($"{area.Prefix}:{Name}");
+        object[] arguments = [.. words.Skip(1).Select(word => word switch
+        {
+            "KEY" => (object)sandbox.ScratchKey(area, primary),
+            "CHANNEL" => channel.ToString(),
+            "PATTERN" => area.Pattern,
+            _ => word,
+        })];
+        var rejection = await client.FindRejectionAsync(multiplexer => words[0] switch
+        {
+            "subscribe" => multiplexer.GetSubscriber().SubscribeAsync(channel, static (_, _) => { }),
+            "unsubscribe" => multiplexer.GetSubscriber().UnsubscribeAsync(channel),
+
+            // In Redis Cluster, the client routes a command by its key. A command without a key must be sent to the node explicitly.
+            _ when primary.Slot is not null && !words.Contains("KEY", StringComparer.Ordinal) =>
+                multiplexer.GetServer(primary.EndPoint).ExecuteAsync(words[0], arguments),
+            _ => multiplexer.GetDatabase().ExecuteAsync(words[0], arguments, ScriptRunner.OnPrimary),
+        });
+
+        var pattern = GetPatternRule(words, area);
+        return new TriedCommand(permissions, words[0], pattern, GetMissingRule(rejection, words[0], pattern ?? area.KeyRule));
+    }
+
+    private static string? GetPatternRule(string[] words, KeyArea area)
+    {
+        if (words.Contains("CHANNEL", StringComparer.Ordinal))
+            return area.ChannelRule;
+        return words.Contains("KEY", StringComparer.Ordinal) ? area.KeyRule : null;
+    }
+
+    private static string? GetMissingRule(string? error, string command, string patternRule)
+    {
+        // Redis checks the ACL first, so a command that fails with any other error is allowed.
+        if (error is null || !error.StartsWith("NOPERM", StringComparison.Ordinal))
+            return null;
+        return error.Contains(" to run ", StringComparison.Ordinal) ? $"+{command}" : patternRule;
+    }
+}

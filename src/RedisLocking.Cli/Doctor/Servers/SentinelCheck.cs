@@ -1,0 +1,79 @@
+using RedisLocking.Cli.Values;
+using RedisLocking.Connections;
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Cli.Doctor;
+
+/// <summary>Checks that the Sentinels can perform a failover before leases with the default TTL are lost.</summary>
+internal static class SentinelCheck
+{
+    /// <summary>The ACL rules that the user needs on a Sentinel. A test compares them with docs/redis.md.</summary>
+    public const string Rules = "allchannels +@connection +psubscribe +sentinel|master +sentinel|replicas";
+
+    // A 30-second lease survives an outage of 19 seconds, and the election and promotion also take a few seconds.
+    private static readonly TimeSpan MaxDownAfter = TimeSpan.FromSeconds(15);
+
+    public static async Task<Verdict> CheckAsync(DoctorClient client, Topology survey)
+    {
+        if (client.Options.ServiceName is not { Length: > 0 } service)
+            return Verdict.Skipped("The connection string specifies no Sentinels.");
+
+        return Verdict.Combine(await Task.WhenAll(ConnectionText.Sentinels(client.Options).Select(async sentinel =>
+        {
+            var verdict = await client.QueryServerAsync<Verdict>(
+                ConnectionText.OfSentinel(client.Options, sentinel),
+                async server => await QueryAsync(server, service, client, survey).WaitAsync(client.Timeout, client.Clock));
+            return (EndPointText.Of(sentinel), verdict ?? Verdict.Warning(
+                "The Sentinel does not respond, or does not monitor the service.",
+                "Check that it is running and that the user has +@connection there, or remove it from the connection string."));
+        })));
+    }
+
+    /// <summary>Evaluates the state that one Sentinel reports.</summary>
+    /// <param name="service">The fields of SENTINEL MASTER.</param>
+    /// <param name="unreachable">The servers that respond to this machine, but that the Sentinel considers down.</param>
+    public static Verdict Check(IReadOnlyDictionary<string, string> service, IReadOnlyList<string> unreachable)
+    {
+        var count = ReadNumber("num-other-sentinels") + 1;
+        var quorum = ReadNumber("quorum");
+        var downAfter = TimeSpan.FromMilliseconds(ReadNumber("down-after-milliseconds"));
+        if (count < quorum)
+            return Verdict.Warning($"A failover needs {quorum} Sentinels, but only {count} are known.", "Start the missing Sentinels.");
+        if (unreachable.Count > 0)
+        {
+            return Verdict.Warning(
+                $"The Sentinel gets no response from {string.Join(", ", unreachable)}, but this machine does. "
+                + "A failover can fail, or promote a replica that lacks recent acquisitions.",
+                "Check the network and the login of the Sentinel. In Kubernetes, a pod reaches its own Service only if hairpin traffic is on.");
+        }
+
+        if (downAfter > MaxDownAfter)
+        {
+            return Verdict.Warning(
+                $"A failover starts after {DurationText.Format(downAfter)}. By the time it completes, leases with the default TTL of 30s are lost.",
+                "Set down-after-milliseconds to a few seconds, or use a longer TTL.");
+        }
+
+        return Verdict.Ok($"{Sentence.Count((int)count, "Sentinel is", "Sentinels are")} known. A failover starts after {DurationText.Format(downAfter)}.");
+
+        long ReadNumber(string field) => Node.ParseNumber(service.GetValueOrDefault(field)) ?? 0;
+    }
+
+    private static async Task<Verdict> QueryAsync(IServer sentinel, string service, DoctorClient client, Topology survey)
+    {
+        try
+        {
+            var primary = (await sentinel.SentinelMasterAsync(service)).ToDictionary(StringComparer.Ordinal);
+            var replicas = (await sentinel.SentinelReplicasAsync(service)).Select(fields => fields.ToDictionary(StringComparer.Ordinal));
+            var down = replicas.Append(primary).Where(fields => fields.GetValueOrDefault("flags", "").Contains("s_down", StringComparison.Ordinal));
+            var unreachable = survey.Responding.IntersectBy(down.Select(Node.ParseEndPoint), node => node.EndPoint).Select(node => node.Address);
+            return Check(primary, [.. unreachable]);
+        }
+        catch (RedisServerException rejection) when (ServerErrors.IsMissingPermission(rejection))
+        {
+            return Verdict.Warning(
+                "The user is not allowed to query the Sentinel for the primary and its replicas.", $"On each Sentinel: ACL SETUSER {client.User} {Rules}");
+        }
+    }
+}

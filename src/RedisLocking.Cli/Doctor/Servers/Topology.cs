@@ -1,0 +1,74 @@
+using System.Net;
+using RedisLocking.Cli.Output;
+using RedisLocking.Connections;
+using StackExchange.Redis;
+
+namespace RedisLocking.Cli.Doctor;
+
+/// <summary>Represents the servers behind a connection string.</summary>
+/// <param name="Setup">The kind of topology, which is one of the constants of this type.</param>
+/// <param name="Nodes">The primaries and the replicas that a failover can promote, if they can be addressed directly.</param>
+internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
+{
+    public const string Single = "single", Sentinel = "sentinel", Cluster = "cluster", Sharded = "sharded";
+
+    /// <summary>Gets the number of Redis Cluster hash slots that no primary serves.</summary>
+    public int UnservedSlots { get; private init; }
+
+    public IReadOnlyList<Node> Responding => [.. Nodes.Where(node => node.IsResponding)];
+
+    /// <summary>Gets the primaries that respond. There is at least one.</summary>
+    public IReadOnlyList<Node> Primaries => [.. Responding.Where(node => node.IsPrimary)];
+
+    /// <summary>Discovers and reads the servers.</summary>
+    /// <exception cref="Scripting.StoreFailure">No server responds.</exception>
+    /// <exception cref="CommandException">No primary responds.</exception>
+    public static async Task<Topology> DiscoverAsync(DoctorClient client)
+    {
+        var multiplexer = await client.ConnectAsync();
+        var servers = multiplexer.GetServers();
+        var topology = Connections.ClientView.KnowsCluster(multiplexer)
+            ? await DiscoverClusterAsync(client, servers)
+            : await DiscoverPrimaryAsync(client, servers);
+        return topology.Primaries.Count > 0 ? topology : throw CommandException.Unavailable("Redis could not be examined: no primary responds.");
+    }
+
+    private static async Task<Topology> DiscoverClusterAsync(DoctorClient client, IServer[] servers)
+    {
+        var cluster = servers.FirstOrDefault(server => server is { IsConnected: true, ClusterConfiguration: not null })?.ClusterConfiguration
+            ?? throw CommandException.Unavailable($"The Cluster does not list its nodes. The Redis user needs +cluster. {ConnectionRules.GetAdvice(client)}");
+        var members = cluster.Nodes.Where(node => node.EndPoint is not null && (node.IsReplica || node.Slots.Count > 0)).ToList();
+        var nodes = await Task.WhenAll(members.Select(member =>
+        {
+            var node = new Node(member.EndPoint!, !member.IsReplica) { Slot = member.Slots.Count > 0 ? member.Slots[0].From : null };
+
+            // The client can respond before it has connected to all nodes that it has discovered.
+            return Array.Find(servers, server => server.EndPoint.Equals(member.EndPoint)) is { IsConnected: true } server
+                ? new NodeReader(server, client).ReadAsync(node)
+                : ReadDirectlyAsync(client, node);
+        }));
+        var servedSlots = members.SelectMany(member => member.Slots).Sum(range => range.To - range.From + 1);
+        return new(Cluster, Sort(nodes)) { UnservedSlots = Scripting.HashSlot.Count - servedSlots };
+    }
+
+    private static async Task<Topology> DiscoverPrimaryAsync(DoctorClient client, IServer[] servers)
+    {
+        var nodes = await Task.WhenAll(servers.Select(server =>
+        {
+            var isPrimary = server is { IsConnected: true, IsReplica: false };
+            return new NodeReader(server, client).ReadAsync(new Node(server.EndPoint, isPrimary));
+        }));
+        if (string.IsNullOrEmpty(client.Options.ServiceName))
+            return new(client.HasSlots ? Sharded : Single, Sort(nodes));
+
+        // Only with Sentinel do clients connect to the replica addresses that a primary lists. In a managed service, they can be private.
+        var replicas = nodes.SelectMany(node => node.Replicas).Select(Node.ParseEndPoint).OfType<EndPoint>();
+        var replicaNodes = await Task.WhenAll(replicas.Select(replica => ReadDirectlyAsync(client, new Node(replica, IsPrimary: false))));
+        return new(Sentinel, Sort([.. nodes, .. replicaNodes]));
+    }
+
+    private static async Task<Node> ReadDirectlyAsync(DoctorClient client, Node node) => await client.QueryServerAsync<Node>(
+        ConnectionText.OfPrimary(client.Options, node.EndPoint), async server => await new NodeReader(server, client).ReadAsync(node)) ?? node;
+
+    private static Node[] Sort(Node[] nodes) => [.. nodes.OrderBy(node => !node.IsPrimary).ThenBy(node => node.Address, StringComparer.Ordinal)];
+}

@@ -1,0 +1,36 @@
+using System.Runtime.Versioning;
+using RedisLocking.Cli.Processes;
+
+namespace RedisLocking.Cli.Running;
+
+/// <summary>Terminates a command and its process group within a time limit.</summary>
+[UnsupportedOSPlatform("windows")]
+internal static class ProcessGroup
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Sends TERM immediately, and KILL when the time limit is reached.</summary>
+    /// <returns>Whether the group exited without KILL.</returns>
+    public static async Task<bool> TerminateAsync(ChildProcess child, TimeSpan timeLimit, TimeProvider clock)
+    {
+        var startedAt = clock.GetTimestamp();
+        child.Signal(Posix.Term);
+
+        // A suspended process handles signals only after it's resumed.
+        child.Signal(Posix.Continue);
+        while (!child.Exited.IsCompleted || child.IsGroupAlive)
+        {
+            var remaining = timeLimit - clock.GetElapsedTime(startedAt);
+            if (remaining <= TimeSpan.Zero)
+            {
+                child.Signal(Posix.Kill);
+                return false;
+            }
+
+            // The exit of the command is reported immediately, but its group must be polled.
+            var delay = Task.Delay(remaining < PollInterval ? remaining : PollInterval, clock);
+            await (child.Exited.IsCompleted ? delay : Task.WhenAny(child.Exited, delay)).ConfigureAwait(false);
+        }
+        return true;
+    }
+}

@@ -1,0 +1,23 @@
+using System.Net.Http.Json;
+using RedisLocking.Cli.Backends;
+
+namespace RedisLocking.Cli.Service;
+
+/// <summary>Represents one acquire request with its idempotency key. It can be sent multiple times.</summary>
+/// <param name="Lock">The lock.</param>
+/// <param name="Wait">The wait in the request body. The service rejects a retry with the same key and a different wait.</param>
+/// <param name="FirstSentAt">A timestamp from before the request was first sent.</param>
+internal sealed record AcquireRequest(LockRequest Lock, TimeSpan Wait, long FirstSentAt)
+{
+    private readonly string _key = Guid.NewGuid().ToString("N");
+
+    private string Path => Lock.Kind == RequestKind.Leader ? ServicePaths.Election(Lock.Name) : ServicePaths.Lock(Lock.Name);
+
+    public HttpRequestMessage ToMessage() => new(HttpMethod.Post, Path)
+    {
+        Content = JsonContent.Create(AcquireBody.From(Lock, Wait), ServiceJson.Default.AcquireBody),
+        Headers = { { ServicePaths.IdempotencyKey, _key } },
+    };
+
+    public HttpRequestMessage ToWithdrawal() => new(HttpMethod.Delete, ServicePaths.Request) { Headers = { { ServicePaths.IdempotencyKey, _key } } };
+}

@@ -1,0 +1,24 @@
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Locks;
+
+namespace RedisLocking.Core.Migration;
+
+/// <summary>Reconciles the expectations of the old libraries with the features of a provider, such as its restart hold-off.</summary>
+internal static class AdapterProviders
+{
+    /// <summary>Notifies the provider that it replaces an old library, and returns its features.</summary>
+    public static ProviderFeatures PrepareForMigration(ILockProvider locks)
+    {
+        var features = ProviderFeatures.From(locks);
+        features.ExpectUnusedServers?.Invoke();
+        return features;
+    }
+
+    /// <summary>Returns the clock for an adapter. Locks in Redis use the system clock, like the old libraries. Others use the registered clock.</summary>
+    public static TimeProvider? SelectClock(ILockProvider locks, IServiceProvider services) =>
+        ProviderFeatures.From(locks).IsInRedis ? TimeProvider.System : services.GetService<TimeProvider>();
+
+    /// <summary>Returns the allowed TTL that is closest to the expiry. Shortening the expiry is safe, because leases are renewed.</summary>
+    public static TimeSpan ClampTtl(this ProviderFeatures features, TimeSpan expiry) =>
+        TimeSpan.FromTicks(Math.Clamp(expiry.Ticks, LeaseOptions.MinTtl.Ticks, features.MaxTtl.Ticks));
+}

@@ -1,0 +1,135 @@
+using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Core.Threads;
+
+namespace RedisLocking.Core.Migration.Together;
+
+/// <summary>
+/// Represents a held lock that expires unless the old library extends it. The old libraries need the thread pool to extend a lock and to detect
+/// its loss. This class polls for extensions, and signals the loss when a deadline passes, without depending on the thread pool.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The cancellation source has no timer to dispose, and holders might still use its token.")]
+internal abstract class PolledLease : IOldLease
+{
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _lost = new();
+    private readonly TimeProvider _time;
+    private readonly TimeSpan _validity;
+    private readonly TimeSpan _interval;
+    private readonly ITimer _pollTimer;
+    private readonly ITimer _deadlineTimer;
+    private TimeSpan _lastPoll;
+    private TimeSpan _deadline;
+    private bool _hasEnded;
+
+    /// <summary>Initializes the hold. Call <see cref="Start"/> to start polling.</summary>
+    /// <param name="time">The clock.</param>
+    /// <param name="expiry">The time for which the lock remains valid after an extension.</param>
+    /// <param name="interval">The polling interval. It's also the safety margin: the lock is considered lost this long before it can expire.</param>
+    /// <param name="pollMayBlock">Whether <see cref="Poll"/> calls application code, in which case it runs on the thread pool.</param>
+    protected PolledLease(TimeProvider time, TimeSpan expiry, TimeSpan interval, bool pollMayBlock)
+    {
+        _time = time;
+        _validity = expiry - interval;
+        _interval = interval;
+        _deadlineTimer = ThreadTimer.Create(time, _ => OnDeadline(), null);
+        _pollTimer = pollMayBlock
+            ? time.CreateTimer(_ => OnPoll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
+            : ThreadTimer.Create(time, _ => OnPoll(), null);
+    }
+
+    public CancellationToken Lost => _lost.Token;
+
+    public bool IsHeld
+    {
+        get
+        {
+            lock (_gate)
+                return !_hasEnded && Now < _deadline;
+        }
+    }
+
+    private TimeSpan Now => _time.GetElapsedTime(0);
+
+    /// <summary>Starts polling, and returns this hold.</summary>
+    /// <param name="requested">The timestamp at which the lock was requested from the old library.</param>
+    public IOldLease Start(long requested)
+    {
+        // The libraries don't report when they sent the successful attempt of a wait. Assume that it was at most one interval ago.
+        var age = _time.GetElapsedTime(requested);
+        lock (_gate)
+        {
+            _lastPoll = Now - (age < _interval ? age : _interval);
+            _deadline = _lastPoll + _validity;
+            Arm_NeedsGate(_pollTimer, _interval);
+            Arm_NeedsGate(_deadlineTimer, _deadline - Now);
+        }
+
+        return this;
+    }
+
+    public ValueTask ReleaseAsync()
+    {
+        TryEnd();
+        return ReleaseCoreAsync();
+    }
+
+    /// <summary>Returns the earliest time at which the latest extension can have started, or null if none was found. Calls never overlap.</summary>
+    /// <param name="previousPoll">The time of the previous poll. An extension that this poll detects first started after that time.</param>
+    protected abstract TimeSpan? Poll(TimeSpan previousPoll);
+
+    protected abstract ValueTask ReleaseCoreAsync();
+
+    protected void Lose()
+    {
+        if (TryEnd())
+            LossThreads.Cancel(_lost);
+    }
+
+    private void OnPoll()
+    {
+        var now = Now;
+        var extended = Poll(_lastPoll);
+        lock (_gate)
+        {
+            _lastPoll = now;
+            if (extended + _validity is { } deadline && deadline > _deadline)
+                _deadline = deadline;
+            Arm_NeedsGate(_pollTimer, _interval);
+        }
+    }
+
+    private void OnDeadline()
+    {
+        lock (_gate)
+        {
+            var remaining = _deadline - Now;
+            if (remaining > TimeSpan.Zero)
+            {
+                Arm_NeedsGate(_deadlineTimer, remaining);
+                return;
+            }
+        }
+
+        Lose();
+    }
+
+    private void Arm_NeedsGate(ITimer timer, TimeSpan after)
+    {
+        if (!_hasEnded)
+            timer.Change(TimeSpan.FromTicks(Math.Max(after.Ticks, TimeSpan.TicksPerMillisecond)), Timeout.InfiniteTimeSpan);
+    }
+
+    private bool TryEnd()
+    {
+        lock (_gate)
+        {
+            if (_hasEnded)
+                return false;
+            _hasEnded = true;
+        }
+
+        _pollTimer.Dispose();
+        _deadlineTimer.Dispose();
+        return true;
+    }
+}

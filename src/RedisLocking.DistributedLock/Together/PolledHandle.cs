@@ -1,0 +1,62 @@
+using Medallion.Threading;
+using RedisLocking.Core.Migration.Together;
+
+namespace RedisLocking.Together;
+
+/// <summary>
+/// Represents a held DistributedLock.Redis lock. The lock is lost if the library reports a loss, or if a majority of its Redis servers hasn't
+/// extended it in time.
+/// </summary>
+internal sealed class PolledHandle : PolledLease
+{
+    private readonly IDistributedSynchronizationHandle _handle;
+    private readonly IReadOnlyCollection<Task<bool>> _calls;
+    private readonly Server[] _servers;
+
+    // The library schedules its extensions with the system clock. An injected clock that runs ahead would report a held lock as lost.
+    public PolledHandle(IDistributedSynchronizationHandle handle, RedisHandleState state)
+        : base(TimeProvider.System, state.Expiry, interval: (state.Expiry - state.Cadence) / 10, pollMayBlock: false)
+    {
+        _handle = handle;
+        _calls = state.Calls;
+        _servers = [.. _calls.Select(_ => new Server())];
+        handle.HandleLostToken.UnsafeRegister(_ => Lose(), null);
+    }
+
+    protected override TimeSpan? Poll(TimeSpan previousPoll)
+    {
+        // The median is the latest time since which a majority of the servers has extended the lock.
+        var extensionTimes = _servers.Zip(_calls, (server, call) => server.Poll(call, previousPoll));
+        return extensionTimes.OrderDescending().ElementAt(_servers.Length / 2);
+    }
+
+    protected override ValueTask ReleaseCoreAsync() => OldHandles.ReleaseAsync(_handle);
+
+    /// <summary>Tracks the extensions on one Redis server.</summary>
+    private sealed class Server
+    {
+        private Task<bool>? _call;
+        private TimeSpan _sent;
+        private TimeSpan? _extended;
+
+        /// <summary>Returns the earliest time at which the last successful call can have been sent.</summary>
+        public TimeSpan? Poll(Task<bool> latest, TimeSpan previousPoll)
+        {
+            if (latest != _call)
+            {
+                RecordResult();
+                _call = latest;
+                _sent = previousPoll;
+            }
+
+            RecordResult();
+            return _extended;
+        }
+
+        private void RecordResult()
+        {
+            if (_call is { IsCompletedSuccessfully: true, Result: true })
+                _extended = _sent;
+        }
+    }
+}

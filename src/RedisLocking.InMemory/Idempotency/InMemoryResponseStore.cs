@@ -1,0 +1,59 @@
+namespace RedisLocking.Idempotency;
+
+/// <summary>Stores the responses of idempotent requests in memory.</summary>
+internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
+{
+    private const int MinCleanupThreshold = 1_000;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<LockName, (AnswerRecord Record, DateTimeOffset ExpiresAt)> _records = [];
+    private int _cleanupThreshold = MinCleanupThreshold;
+
+    public ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        lock (_gate)
+        {
+            if (Find_NeedsGate(name) is { } record && (record.Answer is not null || !record.IsOf(request) || record.Token > token))
+                return new(record);
+            return new(Write_NeedsGate(name, new AnswerRecord(token, request, Answer: null), keepFor));
+        }
+    }
+
+    public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        lock (_gate)
+            return new(Find_NeedsGate(name));
+    }
+
+    public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(answer);
+        lock (_gate)
+        {
+            if (Find_NeedsGate(answer.Name) is { } record && record.Token > answer.Token)
+                return new(false);
+            Write_NeedsGate(answer.Name, new AnswerRecord(answer.Token, answer.Request, answer.Answer), answer.KeepFor);
+            return new(true);
+        }
+    }
+
+    private AnswerRecord? Find_NeedsGate(LockName name) =>
+        _records.TryGetValue(name, out var found) && found.ExpiresAt > time.GetUtcNow() ? found.Record : null;
+
+    private AnswerRecord Write_NeedsGate(LockName name, AnswerRecord record, TimeSpan keepFor)
+    {
+        var now = time.GetUtcNow();
+        _records[name] = (record, now + keepFor);
+        if (_records.Count >= _cleanupThreshold)
+        {
+            foreach (var (expired, _) in _records.Where(pair => pair.Value.ExpiresAt <= now).ToList())
+                _records.Remove(expired);
+            _cleanupThreshold = Math.Max(MinCleanupThreshold, 2 * _records.Count);
+        }
+
+        return record;
+    }
+}

@@ -1,0 +1,25 @@
+namespace RedisLocking.Leases;
+
+/// <summary>Represents a lease or session that can be used as the lifetime of entries in a versioned store.</summary>
+internal interface ILifetimeOwner
+{
+    bool HasEnded { get; }
+
+    /// <summary>
+    /// Registers an action that runs outside any gate when the lease or session becomes invalid. To avoid a race, check
+    /// <see cref="HasEnded"/> afterward.
+    /// </summary>
+    void WhenEnded(Action action);
+}
+
+/// <summary>Adds actions to the delegate field of an <see cref="ILifetimeOwner"/>. The field is null for most instances.</summary>
+internal static class EndActions
+{
+    public static void Add(ref Action? field, Action action)
+    {
+        Action? previous;
+        do
+            previous = Volatile.Read(ref field);
+        while (Interlocked.CompareExchange(ref field, previous + action, previous) != previous);
+    }
+}

@@ -1,0 +1,60 @@
+using StackExchange.Redis;
+
+namespace RedisLocking.Optimistic.Calls;
+
+/// <summary>Reads a script's reply to one call in a batch (see <c>record.lua</c>). The values are read sequentially.</summary>
+internal sealed class PartReply
+{
+    private const int Failed = -1;
+
+    private readonly RedisResult[] _values;
+    private readonly int _start;
+    private readonly int _length;
+    private int _position;
+
+    private PartReply(RedisResult[] values, int start, int length)
+    {
+        _values = values;
+        _start = start;
+        _length = length;
+        _position = start;
+    }
+
+    /// <summary>Gets the error of a failed part, or null if the part was executed.</summary>
+    public string? Error => GetNumber(_start) == Failed ? (string)_values[_start + 1]! : null;
+
+    /// <summary>Gets the last number of the reply.</summary>
+    public long LastNumber => GetNumber(_start + _length - 1);
+
+    public long NextNumber() => GetNumber(_position++);
+
+    public byte[] NextBytes() => (byte[])_values[_position++]!;
+
+    public string NextText() => (string)_values[_position++]!;
+
+    /// <summary>
+    /// Reads the next entry, which is encoded as 0 if it doesn't exist, or as its version, value, create revision and modify revision.
+    /// </summary>
+    public StoredEntry? NextEntry(string key)
+    {
+        var version = NextNumber();
+        return version > 0 ? new StoredEntry(key, NextBytes(), version, NextNumber(), NextNumber()) : null;
+    }
+
+    /// <summary>Splits the reply of a script into the replies to its parts.</summary>
+    public static PartReply[] Split(RedisResult[] values, int parts)
+    {
+        var split = new PartReply[parts];
+        var position = 0;
+        for (var part = 0; part < parts; part++)
+        {
+            var length = (int)values[position];
+            split[part] = new PartReply(values, position + 1, length);
+            position += 1 + length;
+        }
+
+        return split;
+    }
+
+    private long GetNumber(int index) => (long)_values[index];
+}

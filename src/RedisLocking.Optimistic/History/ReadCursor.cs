@@ -1,0 +1,36 @@
+using RedisLocking.Core.Optimistic;
+
+namespace RedisLocking.Optimistic.History;
+
+/// <summary>
+/// Represents how far a reader has read the history. If Redis has lost changes to other entries at this position, a watch rewinds to an
+/// earlier cursor. The earliest cursor is the last change that the watch returned, or its start, so rewinding never returns a change twice.
+/// </summary>
+/// <param name="After">The reader has all changes of its range up to this position.</param>
+/// <param name="Witness">A change that Redis still contains if it has lost nothing before the position, or null if no such change is known.</param>
+/// <param name="Earlier">The cursor to rewind to, or null if this is the earliest cursor.</param>
+internal sealed record ReadCursor(ChangePosition After, ChangePosition? Witness, ReadCursor? Earlier = null)
+{
+    // This is longer than the typical replication lag, and well below the minute for which MaxVersions retains a witness.
+    private const long MicrosecondsBetweenCursors = 10_000_000;
+
+    public static ReadCursor At(ChangePosition after) => new(after, after.GetWitness());
+
+    /// <summary>
+    /// Returns the cursor after a read that found no change in the range. The result links to the earliest cursor through at most two
+    /// intermediate cursors.
+    /// </summary>
+    public ReadCursor MoveTo(ChangePosition reached, ChangePosition? witness)
+    {
+        if (!reached.IsAfter(After))
+            return this;
+        var earlier = Earlier switch
+        {
+            null => this,
+            _ when After.Revision - Earlier.After.Revision < MicrosecondsBetweenCursors => Earlier,
+            { Earlier.Earlier: { } earliest } => this with { Earlier = Earlier with { Earlier = earliest } },
+            _ => this,
+        };
+        return new ReadCursor(reached, witness, earlier);
+    }
+}

@@ -1,0 +1,55 @@
+using RedisLocking.Core.Optimistic;
+
+namespace RedisLocking.Optimistic.History;
+
+/// <summary>
+/// Chooses the watches for the next read. Reads alternate between watches at the end of the history and watches that are catching up, so
+/// neither group starves. A read happens only if a consumer is waiting, and watches whose consumers are busy are included in it.
+/// </summary>
+internal sealed class WatchScheduler
+{
+    // The number of witnesses is limited, because Redis looks up each one.
+    private const int MaxWitnesses = 100;
+
+    // A read from the oldest cursor also serves the watches that are further ahead. One in this many reads starts at the newest cursor
+    // instead, so that a watch that is only slightly behind doesn't wait for the others.
+    private const int TurnsPerNewest = 4;
+
+    private bool _wereDueLast;
+    private int _catchUps;
+
+    /// <summary>Returns the watches for the next read, or an empty list if there is nothing to read.</summary>
+    public List<Watch> Next(IReadOnlyCollection<Watch> watches)
+    {
+        var due = watches.Where(watch => watch.Stage == WatchStage.Due).ToList();
+        if (!due.Exists(watch => watch.IsWaiting))
+        {
+            // Otherwise their backlog would later delay watches that are up to date.
+            due.ForEach(watch => watch.Stage = WatchStage.Behind);
+            due.Clear();
+        }
+
+        var behind = watches.Where(watch => watch.Stage == WatchStage.Behind).OrderBy(watch => watch.Cursor.After, ChangePositions.Order).ToList();
+        var canCatchUp = behind.Exists(watch => watch.IsWaiting);
+        _wereDueLast = due.Count > 0 && !(_wereDueLast && canCatchUp);
+        return _wereDueLast || !canCatchUp ? due : CatchUp(behind);
+    }
+
+    private List<Watch> CatchUp(List<Watch> behind)
+    {
+        _catchUps = (_catchUps + 1) % TurnsPerNewest;
+        var firstWatch = _catchUps == 0 ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting);
+        var start = firstWatch!.Cursor.After;
+        HashSet<ChangePosition?> witnesses = [];
+        List<Watch> chosen = [];
+        foreach (var watch in behind.SkipWhile(watch => start.IsAfter(watch.Cursor.After)))
+        {
+            var isNewWitness = witnesses.Add(watch.Cursor.Witness);
+            if (isNewWitness && witnesses.Count > MaxWitnesses)
+                break;
+            chosen.Add(watch);
+        }
+
+        return chosen;
+    }
+}

@@ -1,0 +1,50 @@
+using RedisLocking.Server.Events;
+using RedisLocking.Server.Idempotency;
+using RedisLocking.Server.Stores;
+
+namespace RedisLocking.Server.Leases;
+
+/// <summary>
+/// Releases leases idempotently. If a response is lost and a proxy retries the request, the lease has already been released. The retry must still succeed
+/// if the first request found the lease held, so that fact is recorded under the <c>Idempotency-Key</c> before the release.
+/// </summary>
+internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
+{
+    /// <summary>Releases the lease, even if the client disconnects. If the store is unavailable, the release is retried in the background.</summary>
+    /// <returns>Whether the lease was held when this request, or the first one with the same key, arrived.</returns>
+    public async Task<bool> ReleaseAsync(HttpContext context, LeaseHandle handle, IDetachedLease lease)
+    {
+        var record = IdempotencyKey.FromRequest(context, lease.LeaseId) is { } key ? new RequestRecord(records, key, lease.Name, startValue: []) : null;
+        try
+        {
+            var wasHeld = await ReleaseIfHeldAsync(lease, record);
+            if (wasHeld || record is null)
+                return wasHeld;
+
+            var ifUnavailable = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
+            return await record.IsMarkedAsync(ifUnavailable, context.RequestAborted) || await record.ExistsAsync(ifUnavailable, context.RequestAborted);
+        }
+        catch (LockUnavailableException)
+        {
+            cleanups.RetryForLease(handle, $"The release of lock '{lease.Name}'", lease.Ttl, async () =>
+            {
+                if (await ReleaseIfHeldAsync(lease, record))
+                    events.ReportReleased(lease, time.GetUtcNow());
+            });
+            throw;
+        }
+    }
+
+    private static async Task<bool> ReleaseIfHeldAsync(IDetachedLease lease, RequestRecord? record)
+    {
+        if (record is null)
+            return await lease.ReleaseAsync(CancellationToken.None);
+        if (await lease.CheckAsync(CancellationToken.None) is null)
+            return false;
+
+        // Ignore failures, because the release is more important than the mark. The record is for older instances that don't read marks.
+        await Task.WhenAll(record.TryMarkAsync(CancellationToken.None), record.TryBeginAsync(RecordTimes.Overlap, CancellationToken.None));
+        await lease.ReleaseAsync(CancellationToken.None);
+        return true;
+    }
+}

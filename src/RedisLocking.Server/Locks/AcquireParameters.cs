@@ -1,0 +1,106 @@
+using RedisLocking.Core.Text;
+using RedisLocking.Server.Events;
+using RedisLocking.Server.Problems;
+
+namespace RedisLocking.Server.Locks;
+
+/// <summary>Represents a validated acquire or campaign request.</summary>
+internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wait, LeaseOptions Options)
+{
+    /// <summary>Gets the value that the leader of an election publishes, or null for other locks.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>Gets the memory that the strings of the body retain during the wait.</summary>
+    public long RetainedBytes => sizeof(char) * ((long)(Value?.Length ?? 0) + (Options.Owner?.Length ?? 0));
+
+    public static AcquireParameters From(AcquireRequest request, TimeSpan maxWait)
+    {
+        TimeSpan? ttl = request.Ttl is null ? null : ParseTtl(request.Ttl);
+        var wait = request.Wait is null ? TimeSpan.Zero : ParseWait(request.Wait, maxWait);
+        if (request.Permits is < 1 or > ILockProvider.MaxPermits)
+            throw ProblemException.BadRequest($"permits must be from 1 to 1000000; it is {request.Permits}.");
+        if (request is { Permits: not null, Mode: not null })
+            throw ProblemException.BadRequest("A semaphore (permits) has no mode. Remove one of them.");
+
+        var form = GetForm(request);
+        var options = new LeaseOptions { Ttl = ttl, MinHold = ParseMinHold(request.MinHold), Owner = ValidateOwner(request.Owner) };
+        return new AcquireParameters(form, request.Permits ?? 0, wait, options);
+    }
+
+    /// <summary>Acquires the lock and returns the lease handle. Returns null if another caller held the lock for the entire wait.</summary>
+    public async ValueTask<LeaseHandle?> TryAcquireAsync(ILockProvider locks, LockName name, CancellationToken cancellationToken) => Form switch
+    {
+        LockForm.Read => await locks.ReadLock(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
+        LockForm.Write => await locks.WriteLock(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
+        LockForm.Semaphore => await locks.Semaphore(name, Permits, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
+        LockForm.Election => await TryCampaignAsync(locks.Election(name, Options), cancellationToken),
+        _ => await locks.Mutex(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
+    };
+
+    /// <summary>Returns a string that identifies the request. The owner can contain any character except a line break, so it's last on its line.</summary>
+    /// <remarks>Without a MinHold, the string is the same as in released versions, because a retry can reach an instance of such a version.</remarks>
+    public string Describe()
+    {
+        var minHoldSuffix = Options.MinHold is { } minHold ? $"+{minHold.Ticks}" : "";
+        var valueLine = Value is null ? "" : "\n" + Value;
+        return $"{Form} {Permits} {Wait.Ticks} {Options.Ttl?.Ticks}{minHoldSuffix} {Options.Owner}{valueLine}";
+    }
+
+    private async ValueTask<LeaseHandle?> TryCampaignAsync(IElection election, CancellationToken cancellationToken)
+    {
+        await using var leadership = await election.TryCampaignAsync(Value!, Wait, cancellationToken);
+        return leadership is null ? null : await leadership.DetachAsync(cancellationToken: CancellationToken.None);
+    }
+
+    private static LockForm GetForm(AcquireRequest request) => request.Permits is null ? GetForm(request.Mode) : LockForm.Semaphore;
+
+    private static LockForm GetForm(string? mode) => mode?.Trim().ToUpperInvariant() switch
+    {
+        null or "EXCLUSIVE" => LockForm.Mutex,
+        "READ" => LockForm.Read,
+        "WRITE" => LockForm.Write,
+        _ => throw ProblemException.BadRequest("mode must be \"exclusive\", \"read\" or \"write\"."),
+    };
+
+    private static TimeSpan ParseTtl(string text)
+    {
+        var ttl = ParseDuration("ttl", text);
+        return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl ? ttl : throw ProblemException.BadRequest("ttl must be from 100ms to 24h.");
+    }
+
+    private static TimeSpan? ParseMinHold(string? text)
+    {
+        var minHold = text is null ? TimeSpan.Zero : ParseDuration("minHold", text);
+        if (minHold > LeaseOptions.MaxTtl)
+            throw ProblemException.BadRequest("minHold must be from 0s to 24h.");
+        return minHold > TimeSpan.Zero ? minHold : null;
+    }
+
+    /// <summary>Parses the wait. If it's too long, the problem includes the limit as a number, so that a client can split its wait.</summary>
+    private static TimeSpan ParseWait(string text, TimeSpan maxWait)
+    {
+        var wait = ParseDuration("wait", text);
+        if (wait <= maxWait)
+            return wait;
+
+        // The redislock tool also recognizes this error by the prefix "wait ".
+        var maxSeconds = maxWait.TotalSeconds;
+        var message = FormattableString.Invariant($"wait must be from 0s to {maxSeconds}s.");
+        throw new ProblemException(StatusCodes.Status400BadRequest, ProblemCodes.BadRequest, message, ("maxWait", maxSeconds));
+    }
+
+    private static TimeSpan ParseDuration(string field, string text) =>
+        TypedDuration.TryParse(text, out var duration) ? duration : throw ProblemException.BadRequest($"{field} must be {TypedDuration.Form}.");
+
+    private static string? ValidateOwner(string? owner)
+    {
+        try
+        {
+            return new LeaseOptions { Owner = owner }.Owner;
+        }
+        catch (ArgumentException)
+        {
+            throw ProblemException.BadRequest("owner must have 1 to 128 characters, none of them a control character.");
+        }
+    }
+}

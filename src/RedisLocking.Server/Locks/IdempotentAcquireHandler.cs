@@ -1,0 +1,200 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using RedisLocking.Server.ApiKeys;
+using RedisLocking.Server.Idempotency;
+using RedisLocking.Server.Leases;
+using RedisLocking.Server.Problems;
+using RedisLocking.Server.Stores;
+
+namespace RedisLocking.Server.Locks;
+
+/// <summary>
+/// Processes an acquire request once, no matter how often it's sent with the same idempotency key. The start is recorded if no record exists. If the lock
+/// is acquired, the response replaces that record. After any other outcome, the record is removed, and a retry is treated as a new request. A key with a
+/// mark never acquires a lock, because its lease is no longer valid or its request was withdrawn.
+/// </summary>
+/// <remarks>
+/// If the service instance crashes during the request, the start record remains for as long as the request could have taken, and the unused lease expires.
+/// If the response for an acquired lock can't be recorded, the request fails and the lock is released as soon as the store responds. Otherwise, a retry
+/// would wait for its own lock.
+/// </remarks>
+internal sealed class IdempotentAcquireHandler(
+    IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeases unused, Cleanups cleanups)
+{
+    /// <summary>The maximum time that a request takes in addition to its wait.</summary>
+    private static readonly TimeSpan ProcessingAllowance = TimeSpan.FromSeconds(30);
+
+    /// <summary>The lock name for the exceptions of a withdrawal, which doesn't specify a lock.</summary>
+    private static readonly LockName AnyLock = new("*");
+
+    /// <summary>Processes the request, or replays the response to the first request with the same key.</summary>
+    /// <param name="key">The idempotency key.</param>
+    /// <param name="name">The lock.</param>
+    /// <param name="parameters">The other parameters of the request, which must be the same in a retry.</param>
+    /// <param name="context">The request.</param>
+    /// <param name="acquire">Acquires the lock.</param>
+    public async Task<IResult> ServeAsync(
+        IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Response)>> acquire)
+    {
+        var wait = parameters.Wait;
+        var fingerprint = GetFingerprint(name, parameters.Describe());
+        var json = IdempotencyJson.Default.Record;
+        var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(fingerprint, Granted: null), json));
+        var notRequested = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
+        var (isDuplicate, previous) = await record.BeginAsync(json, wait + ProcessingAllowance, notRequested, context.RequestAborted);
+        if (previous is not null)
+            return await ReplayAsync(record, previous, fingerprint, notRequested, context);
+        if (isDuplicate)
+        {
+            var message = $"The record of this {IdempotencyKey.Header} cannot be read. Retry with a new key.";
+            throw new ProblemException(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, message);
+        }
+
+        LeaseAnswer? acquired = null;
+        try
+        {
+            // Read the mark after the record, because the mark is written before the record expires.
+            if (await record.IsMarkedAsync(notRequested, context.RequestAborted))
+                return ServiceProblems.RequestFinished();
+            (acquired, var response) = await acquire();
+            if (acquired is null)
+                return response;
+
+            var ttl = Max(RecordTimes.Retention, TimeSpan.FromSeconds(acquired.ExpiresIn));
+            var failure = await record.TryFinishAsync(new Record(fingerprint, acquired), json, ttl);
+            if (failure is not null)
+            {
+                var isRecorded = await KeepIfRecordedAsync(record, acquired, ttl);
+                if (!isRecorded)
+                    throw new LockUnavailableException(name, $"Lock '{name}' was acquired, but the outcome of the request could not be recorded.", failure);
+                return response;
+            }
+
+            if (wait == TimeSpan.Zero || !await WasWithdrawnAsync(record))
+            {
+                compactor.Watch(acquired.Lease!, record.Outcome, ttl);
+                return response;
+            }
+
+            await unused.ReleaseAsync(acquired.Lease!);
+            await record.RemoveAsync(cleanups, ttl);
+            return ServiceProblems.RequestFinished();
+        }
+        finally
+        {
+            if (acquired is null)
+                await record.RemoveAsync(cleanups, wait + ProcessingAllowance);
+        }
+    }
+
+    /// <summary>Replays the response to a previous request with the same key, without writing to the store.</summary>
+    /// <returns>Null if there's no record, or if the store is unavailable.</returns>
+    public async Task<IResult?> TryReplayAsync(IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context)
+    {
+        var record = new RequestRecord(records, key, name, startValue: []);
+        var ifUnavailable = $"Lock '{name}' was not requested, because the record of the {IdempotencyKey.Header} could not be read.";
+        try
+        {
+            var previous = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, context.RequestAborted);
+            return previous is null
+                ? null
+                : await ReplayAsync(record, previous, GetFingerprint(name, parameters.Describe()), ifUnavailable, context);
+        }
+        catch (LockUnavailableException)
+        {
+            return null; // The caller rejects the request, and the client retries with the same key.
+        }
+    }
+
+    /// <summary>Ensures that the request with this key neither holds nor acquires a lock, even if it hasn't arrived yet.</summary>
+    /// <remarks>The withdrawal writes the mark and then reads the record, and the request does the opposite, so at least one of them sees the other.</remarks>
+    public async Task<IResult> WithdrawAsync(IdempotencyKey key, HttpContext context)
+    {
+        const string ifUnavailable = "It's unknown whether the lock request was withdrawn.";
+        var record = new RequestRecord(records, key, AnyLock, startValue: []);
+
+        // A withdrawal can release a lease, so it continues if the client disconnects.
+        var failure = await record.TryMarkAsync(CancellationToken.None);
+        if (failure is not null)
+            throw new LockUnavailableException(AnyLock, ifUnavailable, failure);
+        if (await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, CancellationToken.None) is not { } found)
+            return TypedResults.NoContent();
+        if (found.Granted is not { } acquired)
+            return ServiceProblems.InProgress(context);
+        if (!context.User.CanAccess(acquired.Name))
+            return ServiceProblems.NameNotAllowed();
+        await unused.ReleaseOrThrowAsync(acquired.Lease!);
+        return TypedResults.NoContent();
+    }
+
+    /// <summary>Returns whether the request was withdrawn during its wait, which continues if a proxy keeps the connection open.</summary>
+    private static async Task<bool> WasWithdrawnAsync(RequestRecord record)
+    {
+        try
+        {
+            return await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+        }
+        catch (LockUnavailableException)
+        {
+            return false; // The client is probably still waiting. Otherwise, the lease expires.
+        }
+    }
+
+    private async Task<IResult> ReplayAsync(RequestRecord record, Record previous, string fingerprint, string ifUnavailable, HttpContext context)
+    {
+        // The lease of a withdrawn request might still exist, but it's about to be released.
+        var hasAcquired = previous.Granted is not null && previous.Asked == fingerprint;
+        var isWithdrawn = hasAcquired && await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+        return isWithdrawn ? ServiceProblems.RequestFinished() : await CreateReplayAsync(previous, fingerprint, context);
+    }
+
+    private async Task<IResult> CreateReplayAsync(Record record, string fingerprint, HttpContext context)
+    {
+        if (record.Asked != fingerprint)
+        {
+            var detail = $"This {IdempotencyKey.Header} was used for a different request: for another lock, or with other options.";
+            return ServiceProblems.Create(StatusCodes.Status422UnprocessableEntity, ProblemCodes.IdempotencyMismatch, title: null, detail);
+        }
+
+        if (record.Granted is not { Lease: { } lease } acquired)
+            return ServiceProblems.InProgress(context);
+        return await locks.Attach(lease).CheckAsync(context.RequestAborted) is { } remaining
+            ? LeaseResponses.Created(context, acquired with { ExpiresIn = remaining.TotalSeconds })
+            : ServiceProblems.LeaseGone();
+    }
+
+    /// <summary>
+    /// Keeps or releases a lease whose record wasn't confirmed, now or when the store responds again. If the record was written, a retry at any service
+    /// instance might have received the lease from it. Releasing the lease would then result in two holders.
+    /// </summary>
+    /// <returns>Whether the lease is known to be kept.</returns>
+    private async Task<bool> KeepIfRecordedAsync(RequestRecord record, LeaseAnswer acquired, TimeSpan ttl)
+    {
+        var isKept = false;
+        var description = $"The check of an unconfirmed acquisition of lock '{acquired.Name}'";
+
+        // The key isn't the handle, because the step can schedule the release of the lease, which would be discarded as a duplicate.
+        await cleanups.RunForLeaseAsync(key: record, description, TimeSpan.FromSeconds(acquired.ExpiresIn), async () =>
+        {
+            var isRecorded = await record.ConfirmOutcomeAsync();
+            isKept = isRecorded && !await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+            if (isKept)
+                compactor.Watch(acquired.Lease!, record.Outcome, ttl);
+            else
+                await unused.ReleaseAsync(acquired.Lease!);
+        });
+        return isKept;
+    }
+
+    private static TimeSpan Max(TimeSpan first, TimeSpan second) => second > first ? second : first;
+
+    // The length prefix ensures that the name can't be confused with the parameters.
+    private static string GetFingerprint(LockName name, string parameters) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name.Value.Length}:{name.Value}{parameters}")));
+
+    /// <summary>Represents the stored idempotency record. The property names are part of the stored format.</summary>
+    /// <param name="Asked">A hash of the request.</param>
+    /// <param name="Granted">The response, or null while the request is in progress.</param>
+    internal sealed record Record(string Asked, LeaseAnswer? Granted);
+}

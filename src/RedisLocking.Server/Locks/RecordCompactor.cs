@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using RedisLocking.Server.Events;
+using RedisLocking.Server.Idempotency;
+using RedisLocking.Server.Stores;
+
+namespace RedisLocking.Server.Locks;
+
+/// <summary>
+/// Replaces the idempotency record of an acquisition with a mark when its lease is released or lost, because a duplicate request then needs only that fact.
+/// The number of records in the store therefore follows the number of held locks.
+/// </summary>
+/// <remarks>
+/// The service instance that acquired a lease watches it. It's notified of a release at any instance immediately, and detects any other end with a check
+/// each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only costs memory.
+/// </remarks>
+internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider locks, TimeProvider time) : BackgroundService, ILockObserver
+{
+    private const int MaxConcurrentCalls = 100;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstCheckAge = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<string, WatchedLease> _byLeaseId = new(StringComparer.Ordinal);
+
+    /// <summary>Watches the lease of a newly written record until the record expires.</summary>
+    public void Watch(LeaseHandle handle, StoredOutcome outcome, TimeSpan ttl) =>
+        _byLeaseId[locks.Attach(handle).LeaseId] = new WatchedLease(handle, outcome, time.GetTimestamp(), ttl);
+
+    public void Observe(LockEvent lockEvent)
+    {
+        if (lockEvent is not { Type: LockEventType.Released, LeaseId: { } id })
+            return;
+        if (_byLeaseId.TryRemove(id, out var watched))
+            _ = Task.Run(() => CompactIfEndedAsync(id, watched, isReleased: true, CancellationToken.None));
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            foreach (var due in _byLeaseId.Where(pair => GetAge(pair.Value) >= pair.Value.NextCheckAge).Chunk(MaxConcurrentCalls))
+                await Task.WhenAll(due.Select(pair => CompactIfEndedAsync(pair.Key, pair.Value, isReleased: false, stoppingToken)));
+        }
+    }
+
+    private async Task CompactIfEndedAsync(string leaseId, WatchedLease watched, bool isReleased, CancellationToken cancellationToken)
+    {
+        var age = GetAge(watched);
+        watched.NextCheckAge = age > FirstCheckAge ? 2 * age : 2 * FirstCheckAge;
+        try
+        {
+            if (age >= watched.Ttl)
+            {
+                _byLeaseId.TryRemove(leaseId, out _);
+            }
+            else if (isReleased || await locks.Attach(watched.Handle).CheckAsync(cancellationToken) is null)
+            {
+                // Write the mark first, so that a duplicate request always finds the mark or the record.
+                var remaining = watched.Ttl - age;
+                await records.MarkAsync(
+                    watched.Outcome.Key, remaining < RecordTimes.Retention ? remaining : RecordTimes.Retention, cancellationToken);
+                await records.ShortenAsync(watched.Outcome, RecordTimes.Overlap, cancellationToken);
+                _byLeaseId.TryRemove(leaseId, out _);
+            }
+        }
+        catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is LockUnavailableException or ObjectDisposedException)
+        {
+            _byLeaseId[leaseId] = watched; // Retry at the next check.
+        }
+    }
+
+    private TimeSpan GetAge(WatchedLease watched) => time.GetElapsedTime(watched.RecordedAt);
+
+    private sealed record WatchedLease(LeaseHandle Handle, StoredOutcome Outcome, long RecordedAt, TimeSpan Ttl)
+    {
+        /// <summary>Gets or sets the age at which the lease is checked next.</summary>
+        public TimeSpan NextCheckAge { get; set; } = FirstCheckAge;
+    }
+}

@@ -1,0 +1,34 @@
+using RedisLocking.Testing.Leases;
+
+namespace RedisLocking.Testing.Idempotency;
+
+/// <summary>
+/// Wraps the response store of the in-memory provider, and applies the outages and delays that the test configures for the lock of a
+/// request.
+/// </summary>
+internal sealed class TestResponseStore(TestStore store) : IAnswerStore
+{
+    private IAnswerStore Inner => store.Inner.Answers;
+
+    public async ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        await store.SimulateCallAndRecordOutageAsync([name], token, cancellationToken).ConfigureAwait(false);
+        return await Inner.BeginAsync(name, token, request, keepFor, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        return await Inner.FindAsync(name, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(answer);
+        await store.SimulateCallAndRecordOutageAsync([answer.Name], answer.Token, cancellationToken).ConfigureAwait(false);
+        return await Inner.KeepAsync(answer, cancellationToken).ConfigureAwait(false);
+    }
+}

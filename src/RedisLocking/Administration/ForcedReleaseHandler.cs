@@ -1,0 +1,45 @@
+using RedisLocking.Contention;
+using RedisLocking.Leases;
+using RedisLocking.Scripting;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Administration;
+
+/// <summary>Marks this process's lock entries as lost when an administrator has force-released their lock.</summary>
+/// <param name="host">The host of the leases.</param>
+/// <param name="getStore">Returns the store that can check a lock entry.</param>
+internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockStore> getStore)
+{
+    public void OnForced(ForcedReleaseMessage forced)
+    {
+        if (forced.Database is null)
+            _ = CheckAsync(forced);
+        else
+            host.OnForcedRelease(forced.LockKey, forced.Token);
+    }
+
+    /// <summary>
+    /// Checks the lock in Redis first, because the message might refer to a lock with the same name in another logical database. The check is
+    /// read-only, because a renewal would modify the key and abort a transaction that watches it.
+    /// </summary>
+    private async Task CheckAsync(ForcedReleaseMessage forced)
+    {
+        var entries = host.FindEntries(forced.LockKey)
+            .Where(entry => entry.Lease is { } lease && lease.FencingToken < forced.Token)
+            .ToList();
+        if (entries is not [var first, ..])
+            return;
+        try
+        {
+            // A forced release revokes all leases on a lock, so checking one of them is enough.
+            if (await getStore(first).CheckAsync(first.Keys, first.Id).ConfigureAwait(false) >= 0)
+                return;
+            foreach (var entry in entries)
+                entry.RenewSoon();
+        }
+        catch (StoreFailure)
+        {
+            // The next renewal detects the loss, if there is one.
+        }
+    }
+}

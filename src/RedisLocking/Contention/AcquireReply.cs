@@ -1,0 +1,62 @@
+using StackExchange.Redis;
+
+namespace RedisLocking.Contention;
+
+/// <summary>Represents the reply of <c>ask.lua</c> or <c>acquire.lua</c>.</summary>
+internal readonly record struct AcquireReply(AcquireStatus Status, long Number, int WaitersAhead, bool HasOtherPermitCount)
+{
+    private const int MillisecondBits = 28;
+    private const int StatusBits = 2;
+
+    // acquire.lua inverts this bit if another provider uses a different number of permits.
+    private const long OtherPermitCount = 1L << 62;
+
+    /// <summary>Gets the number of fencing tokens that <c>ask.lua</c> reserved when it granted the lock.</summary>
+    public int Tokens { get; init; } = 1;
+
+    /// <summary>Parses the reply of <c>acquire.lua</c>, which is a single number.</summary>
+    public static AcquireReply From(long reply)
+    {
+        var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
+        if (hasOtherPermitCount)
+            reply ^= OtherPermitCount;
+        if (reply > 0)
+            return new AcquireReply(AcquireStatus.Granted, reply, WaitersAhead: 0, hasOtherPermitCount);
+        var milliseconds = -reply & ((1L << MillisecondBits) - 1);
+        var statusAndPosition = -reply >> MillisecondBits;
+        var status = (statusAndPosition & ((1 << StatusBits) - 1)) switch
+        {
+            1 => AcquireStatus.QueuedNotSubscribed,
+            2 => AcquireStatus.Queued,
+            _ => AcquireStatus.Rejected,
+        };
+        return new AcquireReply(status, milliseconds, (int)(statusAndPosition >> StatusBits), hasOtherPermitCount);
+    }
+
+    public static AcquireReply From(RedisResult reply)
+    {
+        var parts = (RedisResult[])reply!;
+        var hasOtherPermitCount = parts.Length > 3 && (int)parts[3] != 0;
+        var parsed = new AcquireReply((AcquireStatus)(int)parts[0], (long)parts[1], WaitersAhead: 0, hasOtherPermitCount);
+        return parsed.Status == AcquireStatus.Granted ? parsed with { Tokens = (int)parts[2] } : parsed with { WaitersAhead = (int)parts[2] };
+    }
+}
+
+/// <summary>Specifies the outcome of an acquire attempt or a poll. The values are the first element of the reply of <c>ask.lua</c>.</summary>
+internal enum AcquireStatus
+{
+    /// <summary>The ID is no longer in the queue. The process must join again with a new ID.</summary>
+    NotInQueue = 0,
+
+    /// <summary>Redis granted the lock. <see cref="AcquireReply.Number"/> is the first fencing token.</summary>
+    Granted = 1,
+
+    /// <summary>The ID is in the queue. <see cref="AcquireReply.Number"/> is the remaining TTL of the holder's lease, in milliseconds.</summary>
+    Queued = 2,
+
+    /// <summary>The ID is in the queue, but this process is not subscribed to its wake channel.</summary>
+    QueuedNotSubscribed = 3,
+
+    /// <summary>The lock wasn't granted and the ID isn't in the queue, because the caller doesn't wait or because waiting wouldn't help.</summary>
+    Rejected = 4,
+}

@@ -1,0 +1,24 @@
+using RedisLocking.Scripting;
+
+namespace RedisLocking.Contention;
+
+/// <summary>Represents a batched call to <c>stay.lua</c>, which keeps a queue entry alive and reports whether its coordinator must poll.</summary>
+internal sealed class KeepAliveCall(LockCoordinator coordinator, string id, TimeSpan sent, bool withProbe) : BatchedCall
+{
+    public override LockKeys Keys => coordinator.Keys;
+
+    public override string Id => id;
+
+    public override string Argument => withProbe ? id + "!" : id;
+
+    public override void OnReply(long reply) => coordinator.HandleKeepAliveReply(id, sent, KeepAliveReply.From(reply));
+
+    public override void OnFailure(StoreFailure failure)
+    {
+        // The error might concern another lock in the batch. A poll gets the result for this lock.
+        if (failure.IsPermanent)
+            coordinator.HandleKeepAliveReply(id, sent, reply: null);
+        else
+            coordinator.HandlePollFailure(id, joins: false, failure, Deadline);
+    }
+}

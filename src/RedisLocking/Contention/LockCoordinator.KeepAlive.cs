@@ -1,0 +1,76 @@
+namespace RedisLocking.Contention;
+
+/// <summary>
+/// Contains the transitions that keep the queue entry in Redis alive. A keep-alive (<c>stay.lua</c>) is cheaper than a poll, and it's sent
+/// infrequently because a message announces the next handoff. <see cref="QueueEntry"/> decides when to send it.
+/// </summary>
+internal partial class LockCoordinator
+{
+    public void PollWithin(TimeSpan delay)
+    {
+        lock (_stripe.Gate)
+        {
+            if (_stage == Stage.Waiting)
+                _queueEntry?.PollWithin(Now, delay);
+        }
+    }
+
+    /// <summary>Sends the next keep-alive or poll. Called when the queue entry's timer is due.</summary>
+    public void OnQueueEntryDue(QueueEntry queueEntry)
+    {
+        Step step;
+        lock (_stripe.Gate)
+            step = _queueEntry == queueEntry ? KeepAliveOrPoll_NeedsGate() : Step.None;
+        Execute(step);
+    }
+
+    /// <summary>Handles the reply to a keep-alive.</summary>
+    /// <param name="id">The ID of the queue entry.</param>
+    /// <param name="sent">The time at which the keep-alive was sent.</param>
+    /// <param name="reply">The reply, or null if the coordinator must poll.</param>
+    public void HandleKeepAliveReply(string id, TimeSpan sent, KeepAliveReply? reply)
+    {
+        Step step;
+        lock (_stripe.Gate)
+        {
+            // A keep-alive doesn't acquire the lock or join the queue, so a late reply needs no cleanup. If a later call was sent,
+            // its reply is newer.
+            if (!IsWaitingWithId_NeedsGate(id) || !_queueEntry!.IsLatestCall(sent))
+                return;
+            if (reply is { } keepAlive)
+            {
+                _queueEntry.OnKeptAlive(sent, Now, keepAlive, _kind.Wake.MaxPollInterval);
+                step = ContinueWaiting_NeedsGate(keepAlive.HasExpiration ? keepAlive.HolderTtl : TimeSpan.Zero);
+            }
+            else
+            {
+                step = Step.Poll(id, joins: false);
+            }
+        }
+
+        if (reply is { IsSubscribed: false })
+            _kind.Wake.OnNotSubscribed();
+        else if (reply is not null)
+            _kind.Wake.OnSubscribed();
+        Execute(step);
+    }
+
+    /// <summary>Ensures that a reply will arrive, by sending a keep-alive or a poll unless a call is already pending.</summary>
+    public Step EnsurePendingCall_NeedsGate() => HasPendingCall ? Step.None : KeepAliveOrPoll_NeedsGate();
+
+    private Step KeepAliveOrPoll_NeedsGate() =>
+        _kind.Store.KeepAlives is not null && _queueEntry!.CanUseKeepAlive(_kind.Wake.MaxPollInterval) ? Step.KeepAlive(_id) : Step.Poll(_id, joins: false);
+
+    private void SendKeepAlive(string id)
+    {
+        var now = Now;
+        lock (_stripe.Gate)
+        {
+            if (!IsWaitingWithId_NeedsGate(id))
+                return;
+            _queueEntry!.OnSent(now);
+        }
+
+        _kind.Store.KeepAlives!.Send(new KeepAliveCall(this, id, now, _kind.Wake.TryBeginProbe(now)));
+    }
+}

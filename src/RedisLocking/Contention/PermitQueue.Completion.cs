@@ -1,0 +1,166 @@
+using RedisLocking.Scripting;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Contention;
+
+/// <summary>
+/// Contains the transitions that complete waits without a lease. A waiter that times out while a call is in progress is overdue
+/// (<see cref="Waiter.IsLastAttempt"/>), and the next reply determines its outcome.
+/// </summary>
+internal sealed partial class PermitQueue
+{
+    private bool _hasOverdue;
+
+    /// <summary>Whether a coordinator was withdrawn while an overdue waiter might have been waiting for its reply.</summary>
+    private bool _needsReplacementCall;
+
+    public void TimeOut(WaiterGroup group, Waiter waiter)
+    {
+        PermitCoordinator coordinator;
+        Step step;
+        lock (stripe.Gate)
+        {
+            if (!waiter.IsIn_NeedsGate(group))
+                return;
+            coordinator = CoordinatorFor(group);
+            if (coordinator.Failure is null && coordinator.NeedsReply_NeedsGate(out step))
+            {
+                _hasOverdue = true;
+                waiter.IsLastAttempt = true;
+            }
+            else
+            {
+                step = coordinator.Reject_NeedsGate(Step.None, [waiter], coordinator.Failure);
+                Remove_NeedsGate(group, waiter);
+                Reconcile_NeedsGate();
+            }
+        }
+
+        coordinator.Execute(step);
+    }
+
+    /// <summary>Removes a waiter, or returns false if it isn't in the group. The calling code must then complete the wait.</summary>
+    public bool TryRemove(WaiterGroup group, Waiter waiter)
+    {
+        lock (stripe.Gate)
+        {
+            if (!waiter.IsIn_NeedsGate(group))
+                return false;
+            Remove_NeedsGate(group, waiter);
+            Reconcile_NeedsGate();
+        }
+
+        RunSteps();
+        return true;
+    }
+
+    /// <inheritdoc cref="ILocalQueue.Describe"/>
+    public BlockedWait? Describe(WaiterGroup group, Waiter waiter)
+    {
+        lock (stripe.Gate)
+        {
+            var isBlocked = waiter.IsIn_NeedsGate(group) && CoordinatorFor(group).IsQueued;
+            return isBlocked ? new BlockedWait(group.Kind.Permits, ReaderId: null, waiter.GetAcquired_NeedsGate()) : null;
+        }
+    }
+
+    /// <summary>Fails all waiters because the lock table is closing.</summary>
+    public void Close(StoreFailure failure)
+    {
+        PermitCoordinator coordinator;
+        Step step;
+        lock (stripe.Gate)
+        {
+            if (_groups.First?.Value is not { } first)
+                return;
+            coordinator = CoordinatorFor(first);
+            step = coordinator.Reject_NeedsGate(Step.None, TakeAll_NeedsGate(), failure);
+        }
+
+        coordinator.Execute(step);
+    }
+
+    /// <summary>Handles a coordinator that can't continue, and returns the waiters that receive its failure.</summary>
+    /// <param name="coordinator">The coordinator.</param>
+    /// <param name="failure">The failure.</param>
+    /// <param name="canWaitOut">Whether waiters that have time left keep waiting.</param>
+    public List<Waiter>? OnFailed_NeedsGate(PermitCoordinator coordinator, StoreFailure failure, bool canWaitOut)
+    {
+        Drop_NeedsGate(coordinator);
+        return canWaitOut ? TakeOverdue_NeedsGate(replied: null, failure) : TakeAll_NeedsGate();
+    }
+
+    /// <summary>
+    /// Removes and returns the overdue waiters after a call has completed. If the call succeeded, waiters that another pending call
+    /// might still serve remain in the queue.
+    /// </summary>
+    public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)
+    {
+        List<Waiter>? ended = null;
+        if (_hasOverdue)
+        {
+            if (failure is null)
+                AddQueueEntries_NeedsGate();
+            _hasOverdue = false;
+            for (var node = _groups.First; node is not null;)
+            {
+                var group = node.Value;
+                node = node.Next;
+                TakeOverdue_NeedsGate(group, candidate: failure is null ? group.Coordinators.First : null, replied, ref ended);
+            }
+        }
+
+        Reconcile_NeedsGate();
+        return ended;
+    }
+
+    private void TakeOverdue_NeedsGate(
+        WaiterGroup group, LinkedListNode<PermitCoordinator>? candidate, PermitCoordinator? replied, ref List<Waiter>? ended)
+    {
+        // Redis serves queue entries in order, so the nth waiter can still be served only if none of the first n entries is known to be waiting.
+        var waiter = group.Waiters.First;
+        for (; candidate is not null && candidate.Value != replied && candidate.Value.NeedsReply_NeedsGate(out var poll); candidate = candidate.Next)
+        {
+            AddStep_NeedsGate(candidate.Value, poll);
+            _hasOverdue |= waiter!.IsLastAttempt;
+            waiter = waiter.Next;
+        }
+
+        while (waiter is not null)
+        {
+            var next = waiter.Next;
+            if (waiter.IsLastAttempt)
+            {
+                Remove_NeedsGate(group, waiter);
+                (ended ??= []).Add(waiter);
+            }
+
+            waiter = next;
+        }
+    }
+
+    /// <summary>Ensures that a reply will arrive for the overdue waiters.</summary>
+    private void EnsureReplyForOverdue_NeedsGate()
+    {
+        if (_needsReplacementCall && _groups.First?.Value is { } first)
+        {
+            var coordinator = CoordinatorFor(first);
+            AddStep_NeedsGate(coordinator, coordinator.EnsurePendingCall_NeedsGate());
+        }
+
+        _needsReplacementCall = false;
+    }
+
+    private List<Waiter> TakeAll_NeedsGate()
+    {
+        var ended = new List<Waiter>(_waiterCount);
+        while (_groups.First?.Value is { Waiters.First: { } waiter } group)
+        {
+            Remove_NeedsGate(group, waiter);
+            ended.Add(waiter);
+        }
+
+        Reconcile_NeedsGate();
+        return ended;
+    }
+}

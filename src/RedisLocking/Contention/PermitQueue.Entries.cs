@@ -1,0 +1,103 @@
+namespace RedisLocking.Contention;
+
+/// <summary>
+/// Contains the transitions that maintain queue entries in Redis for the first waiters, up to <see cref="LockKind.MaxQueueEntries"/>.
+/// The entries exist even while this process holds every permit, so that only Redis decides whether a permit is available, and each
+/// waiter's outcome is based on a reply.
+/// </summary>
+internal sealed partial class PermitQueue
+{
+    /// <summary>The first group that has fewer coordinators than waiters.</summary>
+    private LinkedListNode<WaiterGroup>? _firstUncovered;
+    private int _writerQueueEntries;
+    private int _otherQueueEntries;
+
+    private ref int QueueEntryCountFor(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _otherQueueEntries : ref _writerQueueEntries;
+
+    private bool HasRoomFor(WaiterGroup group) => QueueEntryCountFor(group) < group.Kind.MaxQueueEntries;
+
+    /// <summary>Returns the coordinator that will be the first to find out whether the group's waiters can acquire the lock.</summary>
+    private PermitCoordinator CoordinatorFor(WaiterGroup group)
+    {
+        for (var other = _groups.First; group.Coordinators.Count == 0; other = other.Next)
+            group = other!.Value;
+        return group.Coordinators.First!.Value;
+    }
+
+    private void AddQueueEntries_NeedsGate()
+    {
+        while (SkipCovered_NeedsGate() is { } group && HasRoomFor(group))
+        {
+            var coordinator = AddQueueEntry_NeedsGate(group, inFront: false, out var join);
+            AddStep_NeedsGate(coordinator, join);
+        }
+    }
+
+    /// <summary>
+    /// Adds queue entries for all local readers ahead of the next local writer, without a limit, so that they enter with a reader
+    /// that just acquired the lock.
+    /// </summary>
+    /// <param name="inFront">
+    /// Whether that reader waited in Redis. If so, the others waited with it, and they join at the front to keep its position.
+    /// </param>
+    private void AddFollowers_NeedsGate(bool inFront)
+    {
+        while (_writerQueueEntries == 0 && SkipCovered_NeedsGate() is { Kind.IsReader: true } group)
+        {
+            var coordinator = AddQueueEntry_NeedsGate(group, inFront, out var join);
+            AddStep_NeedsGate(coordinator, join);
+        }
+    }
+
+    private WaiterGroup? SkipCovered_NeedsGate()
+    {
+        while (_firstUncovered is { Value.IsCovered: true })
+            _firstUncovered = _firstUncovered.Next;
+        return _firstUncovered?.Value;
+    }
+
+    private PermitCoordinator AddQueueEntry_NeedsGate(WaiterGroup group, bool inFront, out Step join)
+    {
+        var coordinator = new PermitCoordinator(this, group, stripe, keys) { LatestArrival = _arrivals, IsFollower = inFront };
+        stripe.Add_NeedsGate(coordinator);
+        group.Coordinators.AddLast(coordinator.Node);
+        QueueEntryCountFor(group)++;
+        join = coordinator.Start_NeedsGate(inFront);
+        return coordinator;
+    }
+
+    /// <summary>
+    /// Withdraws the newest coordinator if the group has more coordinators than waiters. The older queue entries continue for the remaining waiters.
+    /// </summary>
+    private void Trim_NeedsGate(WaiterGroup group)
+    {
+        if (group.Coordinators.Count <= group.Waiters.Count)
+            return;
+        Withdraw_NeedsGate(group.Coordinators.Last!.Value);
+        _needsReplacementCall = _hasOverdue;
+    }
+
+    /// <summary>Withdraws a coordinator whose waiter still needs one, so that a replacement is created.</summary>
+    private void Drop_NeedsGate(PermitCoordinator coordinator)
+    {
+        Withdraw_NeedsGate(coordinator);
+        _firstUncovered = _groups.First;
+    }
+
+    private void Withdraw_NeedsGate(PermitCoordinator coordinator)
+    {
+        Detach_NeedsGate(coordinator);
+        AddStep_NeedsGate(coordinator, coordinator.Withdraw_NeedsGate());
+    }
+
+    private void Detach_NeedsGate(PermitCoordinator coordinator)
+    {
+        var group = coordinator.Group!;
+        group.Coordinators.Remove(coordinator.Node);
+        coordinator.Group = null;
+        if (coordinator.IsIdle)
+            _idleCount--;
+        else
+            QueueEntryCountFor(group)--;
+    }
+}

@@ -1,0 +1,142 @@
+using RedisLocking.Timing;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Contention;
+
+/// <summary>Represents a coordinator's entry in the queue in Redis, and schedules its next poll or keep-alive. Guarded by the coordinator's gate.</summary>
+/// <param name="coordinator">The waiting coordinator.</param>
+/// <param name="joinSent">The time at which the call that joins the queue was sent.</param>
+internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent) : IScheduled
+{
+    private TimeSpan? _pendingCallSentAt = joinSent;
+    private TimeSpan _repliedAt;
+    private TimeSpan _pollBy;
+    private TimeSpan _dueAt;
+    private TimeSpan _interval;
+    private bool _isSlow;
+    private WheelLinks _links;
+
+    /// <summary>Gets whether the latest poll or keep-alive is still waiting for its reply.</summary>
+    public bool HasPendingCall => _pendingCallSentAt is not null;
+
+    /// <summary>Gets whether Redis has confirmed that the entry is in the queue.</summary>
+    public bool IsQueued { get; private set; }
+
+    /// <summary>
+    /// Gets or sets whether the call that joins the queue received no reply. That call might still arrive after all later calls, and join the queue
+    /// or even acquire the lock.
+    /// </summary>
+    public bool JoinMayBeLate { get; set; }
+
+    /// <summary>Gets or sets the fencing token from the handoff message, or null if no such message has arrived.</summary>
+    public long? HandoffToken { get; set; }
+
+    public bool HasHandoff => HandoffToken is not null;
+
+    /// <summary>
+    /// Gets whether the entry joins at the front of the queue, because the previous entry missed its handoff window or because it follows a reader.
+    /// </summary>
+    public bool IsInFront { get; init; }
+
+    /// <summary>
+    /// Gets whether a replacement joins at the front if this entry is no longer in the queue. That's fair because Redis removes entries only from the
+    /// head. It isn't allowed twice in a row, because each missed handoff delays the other waiters by one handoff window.
+    /// </summary>
+    public bool RejoinsInFront => (IsQueued || HasHandoff) && !IsInFront;
+
+    ref WheelLinks IScheduled.Links => ref _links;
+
+    /// <summary>
+    /// Returns the fencing token to use for a lock with multiple holders, given the token that a poll returned. The token from the handoff message is
+    /// preferred, because it preserves the queue order among the holders. Tokens follow the clock, so a token that is older by a handoff window or
+    /// more might be from a previous primary and isn't used.
+    /// </summary>
+    public long GetTokenInQueueOrder(long polledToken) =>
+        HandoffToken is { } handoffToken && polledToken - handoffToken < WaitTimes.HandoffWindow.TotalMicroseconds ? handoffToken : polledToken;
+
+    /// <summary>Returns whether the last reply is older than it would be if the entry polled at the base interval.</summary>
+    public bool IsOutdatedAt(TimeSpan now) => _interval > WaitTimes.PollInterval && now - _repliedAt > WaitTimes.PollInterval;
+
+    /// <summary>
+    /// Returns whether a keep-alive is sufficient. If messages don't arrive and the network is slow, a poll that follows a
+    /// keep-alive would miss the handoff window.
+    /// </summary>
+    public bool CanUseKeepAlive(TimeSpan maxInterval) => IsQueued && !HasHandoff && (maxInterval > WaitTimes.PollInterval || !_isSlow);
+
+    /// <summary>Returns whether the call that was sent at <paramref name="sent"/> is the latest one and is still pending.</summary>
+    public bool IsLatestCall(TimeSpan sent) => _pendingCallSentAt == sent;
+
+    public void OnSent(TimeSpan now) => _pendingCallSentAt = now;
+
+    public void OnReplied(TimeSpan sent)
+    {
+        if (IsLatestCall(sent))
+            _pendingCallSentAt = null;
+    }
+
+    /// <summary>Records that a poll found the entry in the queue. A poll doesn't request alerts, so the first keep-alive follows soon.</summary>
+    /// <param name="sent">The time at which the poll was sent.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="holderTtl">The remaining TTL of the first lease that blocks this entry, or zero if it's unknown.</param>
+    public void OnQueued(TimeSpan sent, TimeSpan now, TimeSpan holderTtl)
+    {
+        IsQueued = true;
+        _interval = WaitTimes.PollInterval;
+        var delay = holderTtl > TimeSpan.Zero ? Min(_interval, holderTtl) : _interval;
+        ScheduleAfterReply(sent, now, now + delay);
+    }
+
+    /// <summary>
+    /// Records that a keep-alive found the entry still waiting. The interval doubles each time, so a lost message adds little to a short wait.
+    /// </summary>
+    public void OnKeptAlive(TimeSpan sent, TimeSpan now, KeepAliveReply reply, TimeSpan maxInterval)
+    {
+        OnReplied(sent);
+
+        // Without an alert, the entry must check at least once per handoff window.
+        _interval = Min(2 * _interval, reply.WillBeNotified ? maxInterval : Min(maxInterval, WaitTimes.HandoffWindow));
+
+        // The reply might be stale, for example if this process was paused.
+        var seen = Min(now, sent + WaitTimes.PollInterval);
+
+        // Round down, so that many entries are due together and can be batched.
+        var next = seen + _interval;
+        if (_interval > WaitTimes.HandoffWindow)
+            next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.PollInterval.Ticks);
+        ScheduleAfterReply(sent, now, Min(Max(next, now + WaitTimes.PollInterval), seen + reply.HolderTtl));
+    }
+
+    /// <summary>Ensures that the next call is sent within <paramref name="delay"/>, because the lock might be free by then.</summary>
+    public void PollWithin(TimeSpan now, TimeSpan delay)
+    {
+        if (_pollBy > now && _pollBy <= now + Max(delay, WaitTimes.PollInterval))
+            return;
+        _pollBy = now + delay;
+        if (!HasPendingCall && _pollBy < _dueAt)
+            Schedule(_pollBy);
+    }
+
+    /// <summary>Schedules the next call after a failure.</summary>
+    public void ScheduleRetry(TimeSpan now) => Schedule(now + WaitTimes.PollInterval);
+
+    public void OnDue() => coordinator.OnQueueEntryDue(this);
+
+    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
+
+    private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;
+
+    private void ScheduleAfterReply(TimeSpan sent, TimeSpan now, TimeSpan next)
+    {
+        _repliedAt = now;
+        _isSlow = now - sent > WaitTimes.PollInterval;
+
+        // A message that arrived after the call was sent might be newer than the reply.
+        Schedule(_pollBy > sent ? Min(_pollBy, next) : next);
+    }
+
+    private void Schedule(TimeSpan due)
+    {
+        _dueAt = due;
+        coordinator.Wheel.Schedule(this, due);
+    }
+}

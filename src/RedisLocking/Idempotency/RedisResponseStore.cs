@@ -1,0 +1,67 @@
+using System.Security.Cryptography;
+using RedisLocking.Contention;
+using RedisLocking.Core.Locks.Idempotency;
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Idempotency;
+
+/// <summary>Stores the responses to idempotent requests in the same Redis server as their locks. Each record is in the hash slot of its lock.</summary>
+internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, TimeSpan? holdOff) : IAnswerStore, ILockingResponseStore
+{
+    private static readonly RedisScript Begin = RedisScript.Load("Idempotency/begin.lua");
+    private static readonly RedisScript Keep = RedisScript.Load("Idempotency/keep.lua");
+    private static readonly RedisScript Find = RedisScript.Load("Idempotency/find.lua");
+
+    private readonly RedisScript _acquire = LoadAcquire(holdOff);
+    private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
+    private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(8);
+    private long _calls;
+
+    public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        // The combined script can't be used in a Cluster, where the records are in different hash slots.
+        var requestLock = mutex is RedisLock { SharesHeld: false } redisMutex && redisMutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeNoCluster
+            ? new RequestLock(redisMutex, records, _acquire, runner)
+            : null;
+        var lease = await (requestLock ?? mutex).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        return new KeyAttempt(lease, requestLock?.FindRecords(lease, wait));
+    }
+
+    public async ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    {
+        var record = await RunAsync(Begin, name, [token.Value, request, RecordFormat.Milliseconds(keepFor)], cancellationToken).ConfigureAwait(false);
+        return RecordFormat.Read(name, record)!;
+    }
+
+    public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
+    {
+        var record = await RunAsync(Find, name, [], cancellationToken).ConfigureAwait(false);
+        return RecordFormat.Read(name, record);
+    }
+
+    public async ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(answer);
+        var keepFor = RecordFormat.Milliseconds(answer.KeepFor);
+        RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, Interlocked.Increment(ref _calls)];
+        return (long)await RunAsync(Keep, answer.Name, arguments, cancellationToken).ConfigureAwait(false) == 1;
+    }
+
+    private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
+
+    private RedisKey GetKey(LockName name) => runner.Keys.ForLock(name).Response;
+
+    private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _resender.CreateCall(script, GetKey(name)).RunAsync(arguments, cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreFailure failure)
+        {
+            throw new LockUnavailableException(name, $"The stored response for '{name}' could not be read or written: {failure.Message}.", failure);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+using System.Collections.Concurrent;
+
+namespace RedisLocking.Leases;
+
+/// <summary>
+/// Invokes callbacks when specific leases are released or lost. The callbacks are stored here rather than in each lease, because
+/// most leases have none.
+/// </summary>
+internal sealed class LeaseEndCallbacks
+{
+    private readonly ConcurrentDictionary<RedisLease, Action<RedisLease, bool>> _callbacks = [];
+    private volatile bool _hasAny;
+
+    /// <summary>Registers a callback that is invoked once when the lease is released or lost, or immediately if that has already happened.</summary>
+    /// <param name="lease">The lease.</param>
+    /// <param name="callback">Receives the lease and whether it was lost. A callback that is registered twice is invoked only once.</param>
+    public void Register(RedisLease lease, Action<RedisLease, bool> callback)
+    {
+        _hasAny = true;
+        _callbacks.AddOrUpdate(lease, callback, (_, existing) => existing.GetInvocationList().Contains(callback) ? existing : existing + callback);
+        if (!lease.IsLive)
+            OnEnded(lease, lost: true);
+    }
+
+    public void OnEnded(RedisLease lease, bool lost)
+    {
+        if (_hasAny && _callbacks.TryRemove(lease, out var callbacks))
+            callbacks(lease, lost);
+    }
+}

@@ -1,0 +1,411 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
+using RedisLocking.Diagnostics;
+using RedisLocking.Scripting;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Leases;
+
+/// <summary>
+/// Represents a lock entry: a lease ID that is stored in a lock in Redis and that this process renews. Consecutive leases in this
+/// process can use the same entry.
+/// </summary>
+/// <remarks>
+/// <para>
+/// An entry is valid until its local deadline, which is the time at which the last successful request to set its TTL was sent, plus the TTL, minus a
+/// safety margin. Each successful renewal extends the deadline, and a failed renewal is retried until the deadline.
+/// </para>
+/// <para>An entry is in one of three states:</para>
+/// <list type="bullet">
+/// <item>
+/// Active. The timing wheel calls <see cref="OnDue"/> when a renewal is due, and at the deadline if a renewal is still pending. The entry is also the
+/// call that renews it, so a lease needs no timer or task. An active entry can be pinned, which keeps it from passing to another lease.
+/// </item>
+/// <item>Released or replaced (<see cref="End"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
+/// <item>
+/// Lost (<see cref="TryMarkLost"/>), because the deadline passed, Redis no longer has the entry, the maximum hold time was reached, its session is
+/// over, or the provider was disposed.
+/// </item>
+/// </list>
+/// <para>
+/// An entry leaves the active state exactly once and never returns to it. Its deadline never decreases, and at most one renewal is in flight, apart
+/// from the calls that pin the entry or reserve tokens.
+/// </para>
+/// <para>
+/// An entry in a session has a very long TTL and relies on the session's renewals. However, a promoted replica might have the session but not the
+/// entry. A new entry is therefore renewed as if it had the session's TTL, until a renewal succeeds that was sent at least one session TTL after the
+/// acquisition. From then on, a server on which the session is still alive must have received one of the session's later renewals, and therefore also
+/// the earlier write of the entry.
+/// </para>
+/// </remarks>
+internal sealed class LockEntry : BatchedCall, IScheduled
+{
+    // The flags of _state.
+    private const int Ended = 1;
+    private const int Pinned = 2;
+    private const int Lost = 4;
+    private const int Renewing = 8;
+    private const int RenewalRequested = 16;
+
+    private static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(1);
+
+    private readonly ILockEntryOwner _owner;
+    private readonly LeaseTerms _terms;
+    private readonly TimeSpan _usesSessionTtlUntil;
+    private long _deadline;
+    private TimeSpan _renewalTtl;
+    private int _state;
+    private volatile bool _isBeingReplaced;
+    private bool _overTtlLogged;
+    private byte _loss;
+    private RedisLease? _lease;
+    private WheelLinks _links;
+
+    /// <summary>Initializes a lock entry that is valid until <paramref name="deadline"/>.</summary>
+    public LockEntry(ILockEntryOwner owner, string id, LeaseTerms terms, TimeSpan deadline)
+    {
+        _owner = owner;
+        _terms = terms;
+        _deadline = deadline.Ticks;
+        _usesSessionTtlUntil = Session is { } session ? Host.Clock.Now + session.Ttl + LeaseClock.Margin(session.Ttl) : TimeSpan.Zero;
+        _state = terms.MinHold is null ? 0 : Pinned;
+        Id = id;
+    }
+
+    public ILockEntryOwner Owner => _owner;
+
+    public string Kind => _owner.Kind;
+
+    /// <summary>Gets the lease ID that is stored in Redis.</summary>
+    public override string Id { get; }
+
+    public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_renewalTtl), Tokens: 0);
+
+    public override LockKeys Keys => _owner.Keys;
+
+    /// <summary>The reserved fencing tokens that haven't been used yet. Guarded by the owner's gate.</summary>
+    public ReservedTokens Tokens;
+
+    /// <summary>
+    /// Gets the time at which the entry expires unless it's renewed. In a session, this is the earlier of its deadline and the session's.
+    /// </summary>
+    public TimeSpan ExpiresAt => Session is { } session && session.LocalDeadline < LocalDeadline ? session.LocalDeadline : LocalDeadline;
+
+    /// <summary>Gets whether the entry was released or lost, or its deadline has passed.</summary>
+    public bool IsOver => HasEnded || IsOverAt(Host.Clock.Now);
+
+    /// <summary>Gets the lock entry of the session that this entry belongs to, or null if it isn't in a session.</summary>
+    public LockEntry? Session => _owner.Session;
+
+    /// <summary>Gets the current lease, or null if the entry hasn't been given to a caller yet.</summary>
+    public RedisLease? Lease => Volatile.Read(ref _lease);
+
+    public TimeSpan Ttl => _terms.Ttl;
+
+    /// <summary>Gets the lease settings that the entry was acquired with.</summary>
+    public LeaseTerms LeaseTerms => _terms;
+
+    /// <summary>
+    /// Gets whether the entry must not pass to another lease in this process, for example because a transaction depends on its value in Redis or
+    /// because the lease has a MinHold.
+    /// </summary>
+    public bool IsPinned => (Volatile.Read(ref _state) & Pinned) != 0;
+
+    /// <summary>Gets or sets whether another process is probably waiting, in which case the release needs the script.</summary>
+    public bool IsContended { get; set; }
+
+    /// <summary>
+    /// Gets whether the entry was lost before its holder released it. Disposing the provider doesn't set this flag, because Redis
+    /// still has the lease.
+    /// </summary>
+    public bool WasLost => (Volatile.Read(ref _state) & Lost) != 0;
+
+    /// <summary>Gets the reason for the loss. The value is meaningful only if the entry was lost.</summary>
+    public LossCause Loss => LossCause.FromNumber(_loss) ?? (HasReachedMaxHold ? LossCause.MaxHold : LossCause.Expired);
+
+    public LeaseHost Host => _owner.Host;
+
+    /// <summary>Gets whether the entry was released or lost.</summary>
+    public bool HasEnded => (Volatile.Read(ref _state) & Ended) != 0;
+
+    /// <summary>Gets whether a renewal is in flight or its reply is being processed. Tests use this property to wait for a renewal.</summary>
+    public bool IsRenewing => (Volatile.Read(ref _state) & Renewing) != 0;
+
+    private TimeSpan LocalDeadline => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
+
+    /// <summary>Gets the TTL that the current deadline was calculated from.</summary>
+    private TimeSpan EffectiveTtl => Session is { } session && LocalDeadline - session.Ttl < _usesSessionTtlUntil ? session.Ttl : Ttl;
+
+    private TimeSpan SignalLossAt => LocalDeadline - (Lease?.TimeToSignal ?? TimeSpan.Zero);
+
+    /// <summary>Gets the time at which the current lease reaches its maximum hold time.</summary>
+    private TimeSpan MaxHoldEndsAt => _terms.MaxHold is { } maxHold && Volatile.Read(ref _lease) is { } lease ? lease.GrantedAt + maxHold : TimeSpan.MaxValue;
+
+    ref WheelLinks IScheduled.Links => ref _links;
+
+    /// <summary>Gets whether the deadline has reached the maximum hold time, so that renewals can't extend it any further.</summary>
+    private bool HasReachedMaxHold => LocalDeadline >= MaxHoldEndsAt - LeaseClock.Margin(Ttl);
+
+    /// <inheritdoc cref="IsOver"/>
+    public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= ExpiresAt;
+
+    /// <summary>Returns whether less than half of the TTL remains, which happens if a renewal is overdue or the maximum hold time is near.</summary>
+    public bool NeedsExtensionAt(TimeSpan now) => LocalDeadline - now < EffectiveTtl / 2;
+
+    public bool HasTerms(LeaseTerms terms) => terms == _terms;
+
+    /// <summary>Assigns the entry to a lease. The first lease starts the renewals.</summary>
+    public void AssignTo(RedisLease lease)
+    {
+        var isFirstLease = Interlocked.Exchange(ref _lease, lease) is null;
+        _overTtlLogged = false;
+        Host.OnGranted(lease);
+
+        // Renewals might have stopped because the previous lease reached its maximum hold time.
+        if (isFirstLease || _terms.MaxHold is not null)
+            ScheduleNext(LeaseClock.RenewalDue(LocalDeadline + LeaseClock.Margin(EffectiveTtl) - EffectiveTtl, EffectiveTtl));
+        if (HasEnded)
+            lease.OnEntryLost();
+    }
+
+    /// <summary>Extends the deadline after a call that was sent at <paramref name="sent"/> has reset the TTL in Redis.</summary>
+    public void OnExtended(TimeSpan sent) => ExtendDeadline(LeaseClock.Deadline(sent, GetEffectiveTtl(sent, Ttl)));
+
+    /// <summary>
+    /// Prevents the entry from passing to another lease in this process. This method is a full memory barrier, which is required because the caller
+    /// then checks for a concurrent release, and a release checks for a pin.
+    /// </summary>
+    public void MarkPinned() => Interlocked.Or(ref _state, Pinned);
+
+    /// <summary>Renews the entry and makes its value in Redis remain unchanged until it's released or lost. Returns false if the entry is lost.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond.</exception>
+    public async Task<bool> PinAsync()
+    {
+        var sent = Host.Clock.Now;
+        var ttl = GetRenewalTtl(sent);
+        if (!await _owner.PinAsync(this, ttl).ConfigureAwait(false))
+        {
+            Lose(LossCause.Rejected);
+            Host.Metrics.Renewed(Kind, LockResults.Refused);
+            return false;
+        }
+
+        OnRenewed(sent, ttl);
+        Host.Metrics.Renewed(Kind, LockResults.Renewed);
+        return true;
+    }
+
+    /// <summary>Marks the entry as released, so that it's no longer renewed and can't be lost. Returns false if it was already released or lost.</summary>
+    public bool End()
+    {
+        Host.Wheel.Cancel(this);
+        return (Interlocked.Or(ref _state, Ended) & Ended) == 0;
+    }
+
+    /// <summary>
+    /// Records that another entry is about to replace this one in Redis. During the replacement, a rejected renewal doesn't indicate a loss.
+    /// </summary>
+    public void BeginReplacement() => _isBeingReplaced = true;
+
+    /// <summary>Records that the replacement didn't succeed. If Redis might have replaced the entry anyway, the entry is lost.</summary>
+    public void EndReplacement(bool mayBeReplaced)
+    {
+        _isBeingReplaced = false;
+        if (mayBeReplaced)
+            Lose(LossCause.TimedOut);
+    }
+
+    /// <summary>Retires the entry after another entry has replaced it in Redis. No release is sent.</summary>
+    public void Supersede()
+    {
+        End();
+        Host.OnReplaced(this);
+        _owner.OnReleased(this);
+    }
+
+    /// <summary>Marks the entry as lost because its deadline has passed or its session is over, without waiting for the timer to detect that.</summary>
+    public void Expire() => Lose(cause: null);
+
+    /// <summary>Marks the entry as lost, which is the first step of a loss. Returns false if it was already released or lost.</summary>
+    /// <param name="cause">The reason for the loss, or null if the entry expired or its session is over.</param>
+    public bool TryMarkLost(LossCause? cause)
+    {
+        if (HasEnded)
+            return false;
+
+        // If the session was lost because the provider was disposed, report the shutdown as the cause.
+        if (cause is null && Session is { IsOver: true } session)
+            cause = LossCause.FromNumber(session._loss) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
+        _loss = cause?.Number ?? 0;
+        if ((Interlocked.Or(ref _state, Ended) & Ended) != 0)
+            return false;
+        if (cause != LossCause.Shutdown)
+            Interlocked.Or(ref _state, Lost);
+        return true;
+    }
+
+    /// <summary>Notifies the owner of the loss. This is the last step of a loss, and it runs after the holder was notified.</summary>
+    public void ReportLoss()
+    {
+        Host.Wheel.Cancel(this);
+        _owner.OnLost(this);
+    }
+
+    /// <summary>Marks the entry as lost because Redis no longer has it.</summary>
+    public void OnMissingInRedis()
+    {
+        Lose(LossCause.Rejected);
+
+        // During a shutdown, the entry is already inactive but still awaits its release, which must report this loss.
+        if (LossCause.FromNumber(_loss) == LossCause.Shutdown)
+            Interlocked.Or(ref _state, Lost);
+    }
+
+    /// <summary>Schedules an immediate renewal to check whether Redis still has the entry.</summary>
+    public void RenewSoon() => ScheduleNext(Host.Clock.Now);
+
+    public void OnDue()
+    {
+        var now = Host.Clock.Now;
+        if (HasEnded)
+            return;
+        if (now >= ExpiresAt || now >= SignalLossAt)
+        {
+            Expire();
+            return;
+        }
+
+        LogOverTtlOnce(now);
+        ScheduleNext(LocalDeadline);
+        if (HasReachedMaxHold || !TryBeginRenewal())
+            return;
+
+        _renewalTtl = GetRenewalTtl(now);
+        _owner.Renewals.Send(this);
+    }
+
+    public override void OnReply(long reply)
+    {
+        if (HasEnded)
+            return;
+        if (reply == 1)
+        {
+            Host.Metrics.Renewed(Kind, LockResults.Renewed);
+            OnRenewed(_owner.Renewals.SentAt(this), _renewalTtl);
+        }
+        else if (_isBeingReplaced)
+        {
+            ScheduleNext(Host.Clock.Now + LeaseClock.RetryAfter(Ttl));
+        }
+        else
+        {
+            Host.Metrics.Renewed(Kind, LockResults.Refused);
+            Lose(LossCause.Rejected);
+            return;
+        }
+
+        EndRenewal();
+    }
+
+    public override void OnFailure(StoreFailure failure)
+    {
+        Host.Metrics.Renewed(Kind, LockResults.Unavailable);
+        if (HasEnded)
+            return;
+
+        var now = Host.Clock.Now;
+
+        // A session can have 100,000 leases, so only a failed renewal of the session itself is logged.
+        if (Session is null && _lease is { } lease)
+            Host.OnRenewalFailed(lease, ExpiresAt - now, failure);
+        ScheduleNext(now + LeaseClock.RetryAfter((Session ?? this).Ttl));
+        EndRenewal();
+    }
+
+    private void OnRenewed(TimeSpan sent, TimeSpan ttl)
+    {
+        var effectiveTtl = GetEffectiveTtl(sent, ttl);
+        ExtendDeadline(LeaseClock.Deadline(sent, effectiveTtl));
+        ScheduleNext(LeaseClock.RenewalDue(sent, effectiveTtl));
+    }
+
+    /// <summary>
+    /// Returns how long the entry is known to be valid after a call has set <paramref name="ttl"/>. A new entry in a session is
+    /// limited to the session's TTL.
+    /// </summary>
+    private TimeSpan GetEffectiveTtl(TimeSpan sent, TimeSpan ttl) => sent < _usesSessionTtlUntil && Session!.Ttl < ttl ? Session.Ttl : ttl;
+
+    /// <summary>
+    /// Starts a renewal, or returns false if one is already in flight. In that case, another renewal is sent as soon as the pending one completes,
+    /// because the pending one might have been sent to the previous primary.
+    /// </summary>
+    private bool TryBeginRenewal()
+    {
+        while (true)
+        {
+            var state = Volatile.Read(ref _state);
+            var isFirst = (state & Renewing) == 0;
+            if (Interlocked.CompareExchange(ref _state, state | (isFirst ? Renewing : RenewalRequested), state) == state)
+                return isFirst;
+        }
+    }
+
+    // This must be the last step in processing a reply. Afterward, the wheel's thread can send the next renewal, which overwrites
+    // the send time of this one.
+    private void EndRenewal()
+    {
+        if ((Interlocked.And(ref _state, ~(Renewing | RenewalRequested)) & RenewalRequested) != 0)
+            RenewSoon();
+    }
+
+    private void Lose(LossCause? cause)
+    {
+        if (!TryMarkLost(cause))
+            return;
+
+        // This can run on the holder's thread, inside Lost or ThrowIfLost, which logging and metrics must not block or fail.
+        using var critical = TimeCritical.Enter();
+        _lease?.OnEntryLost();
+        ReportLoss();
+    }
+
+    // The TTL is limited by the maximum hold time. It's never 0, because Redis would delete the key.
+    private TimeSpan GetRenewalTtl(TimeSpan now)
+    {
+        var left = MaxHoldEndsAt - now;
+        if (left >= Ttl)
+            return Ttl;
+        return left > MinTtl ? left : MinTtl;
+    }
+
+    // Two calls that extend the entry can be in flight concurrently, so keep the later deadline.
+    private void ExtendDeadline(TimeSpan deadline)
+    {
+        long known;
+        do
+            known = Volatile.Read(ref _deadline);
+        while (deadline.Ticks > known && Interlocked.CompareExchange(ref _deadline, deadline.Ticks, known) != known);
+    }
+
+    private void ScheduleNext(TimeSpan due)
+    {
+        var latest = SignalLossAt;
+        var isScheduled = Host.Wheel.Schedule(this, due < latest ? due : latest);
+        if (!isScheduled || Host.IsClosing)
+            Lose(LossCause.Shutdown);
+        else if (Session is { HasEnded: true })
+            Expire();
+
+        // Another thread might have released or lost the entry just before it was rescheduled.
+        if (HasEnded)
+            Host.Wheel.Cancel(this);
+    }
+
+    private void LogOverTtlOnce(TimeSpan now)
+    {
+        if (_overTtlLogged || Session is not null || _lease is not { } lease || now - lease.GrantedAt < Ttl)
+            return;
+        _overTtlLogged = true;
+        Host.OnHeldOverTtl(lease, Ttl);
+    }
+}

@@ -1,0 +1,101 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Connections;
+using RedisLocking.Diagnostics;
+using RedisLocking.Scripting;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Quorum;
+
+/// <summary>
+/// Lets servers that have only been used by another lock library vote immediately. Otherwise, an application that migrates to this library couldn't
+/// acquire any lock during the restart hold-off.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A server without a fencing token counter is either unused or has lost its data. All servers must therefore lack the counter, and <c>INFO</c> must
+/// show for each one that it wasn't started within the hold-off, and that it was never flushed or promoted and never evicted a key. This check can't
+/// distinguish unused servers from servers whose keys were all deleted, or from addresses that now all point to different servers. For that reason,
+/// only the adapters request it, and a warning is logged.
+/// </para>
+/// <para>
+/// Each server is admitted for the hold-off marker that it had before its <c>INFO</c> was read. A later restart or flush changes the marker, so a
+/// delayed call admits nothing. If another process admits the same servers concurrently, a server that still has the marker has never voted.
+/// </para>
+/// </remarks>
+internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers, MonotonicClock clock, TimeSpan holdOff, ILogger logger)
+{
+    private static readonly string[] FlushStatistics = ["cmdstat_flushall", "cmdstat_flushdb", "cmdstat_swapdb"];
+
+    private readonly Lock _gate = new();
+    private volatile bool _isRequested;
+    private volatile bool _areUsed;
+    private Task _admitting = Task.CompletedTask;
+
+    /// <summary>Gets whether an adapter has requested the admission and the servers might still be unused.</summary>
+    public bool IsExpected => _isRequested && !_areUsed;
+
+    public void Expect() => _isRequested = true;
+
+    /// <summary>Records that the servers have voted. From now on, a missing counter indicates data loss.</summary>
+    public void MarkUsed() => _areUsed = true;
+
+    /// <summary>
+    /// Admits the servers if all of them are unused. Returns false if the check doesn't complete in time for another attempt before the deadline.
+    /// </summary>
+    public async Task<bool> TryAdmitAsync(TimeSpan deadline)
+    {
+        Task admitting;
+        lock (_gate)
+        {
+            if (_admitting.IsCompleted && IsExpected)
+                _admitting = Task.Run(AdmitAsync);
+            admitting = _admitting;
+        }
+
+        var remaining = deadline - clock.Now;
+        if (remaining > TimeSpan.Zero)
+            await admitting.WaitAsync(remaining, clock.Provider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return admitting.IsCompleted && deadline - clock.Now > ScriptRunner.MinAttemptTime;
+    }
+
+    private async Task AdmitAsync()
+    {
+        try
+        {
+            var marks = await Task.WhenAll(servers.Select(CheckUnusedAsync)).ConfigureAwait(false);
+            if (_areUsed)
+                return;
+
+            await Task.WhenAll(servers.Zip(marks, (server, mark) => server.AdmitAsync(holdOff, mark, isUnused: true))).ConfigureAwait(false);
+            MarkUsed();
+            logger.UnusedServersAdmitted(servers.Count, holdOff);
+        }
+        catch (StoreFailure)
+        {
+            // The hold-off continues, and the next rejected acquire call tries again.
+        }
+    }
+
+    private async Task<string> CheckUnusedAsync(QuorumServer server)
+    {
+        var state = await server.AdmitAsync(holdOff).ConfigureAwait(false);
+        if (state.IsMember || state.LastToken != 0 || !HasLostNothing(await server.InfoAsync().ConfigureAwait(false)))
+            MarkUsed();
+        return state.Mark;
+    }
+
+    private bool HasLostNothing(string info)
+    {
+        // The uptime is a difference of whole seconds, so it can be up to a second too high.
+        var isOldEnough = long.TryParse(Field("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds;
+
+        // The server has just run a script, so if the statistics show none, a proxy is hiding them.
+        var hasStatistics = (Field("cmdstat_eval") ?? Field("cmdstat_evalsha")) is not null;
+        var wasNeverFlushed = hasStatistics && FlushStatistics.All(statistic => Field(statistic) is null);
+        var wasNeverPromoted = Field("master_replid2")?.Trim('0') == "";
+        return isOldEnough && wasNeverFlushed && Field("evicted_keys") == "0" && wasNeverPromoted;
+
+        string? Field(string name) => ServerQuestion.Field(info, name);
+    }
+}

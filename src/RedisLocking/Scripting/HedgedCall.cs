@@ -1,0 +1,71 @@
+using RedisLocking.Core.Threads;
+using RedisLocking.Timing;
+using StackExchange.Redis;
+
+namespace RedisLocking.Scripting;
+
+/// <summary>
+/// Represents a hedged call. If the reply is delayed, the call is also sent through a spare client, and the first reply is used.
+/// The script must be idempotent.
+/// </summary>
+internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
+{
+    // Half of the minimum TTL, and longer than most round trips.
+    private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly Func<Task<RedisResult>?> _sendCopy;
+    private readonly MonotonicClock _clock;
+    private readonly TimeSpan _deadline;
+    private readonly ITimer _timer;
+
+    private HedgedCall(Func<Task<RedisResult>?> sendCopy, MonotonicClock clock, TimeSpan deadline)
+    {
+        _sendCopy = sendCopy;
+        _clock = clock;
+        _deadline = deadline;
+        _timer = ThreadTimer.Create(clock.Provider, static call => _ = ((HedgedCall)call!).SendCopyAsync(), this);
+    }
+
+    /// <summary>Returns the first reply to the call or to its hedged copy.</summary>
+    /// <param name="call">The original call.</param>
+    /// <param name="sendCopy">Sends the copy, or returns null if there's no connection.</param>
+    /// <param name="clock">The clock.</param>
+    /// <param name="deadline">The time after which no copy is sent.</param>
+    public static Task<RedisResult> RunAsync(Task<RedisResult> call, Func<Task<RedisResult>?> sendCopy, MonotonicClock clock, TimeSpan deadline)
+    {
+        if (call.IsCompleted)
+            return call;
+        var hedged = new HedgedCall(sendCopy, clock, deadline);
+        hedged._timer.Change(HedgeDelay, Timeout.InfiniteTimeSpan);
+        _ = hedged.AwaitOriginalAsync(call);
+        return hedged.Task;
+    }
+
+    private async Task AwaitOriginalAsync(Task<RedisResult> call)
+    {
+        try
+        {
+            TrySetResult(await new ReaderAwaitable(call));
+        }
+        catch (Exception error)
+        {
+            // The caller handles the exception.
+            TrySetException(error);
+        }
+
+        _timer.Dispose();
+    }
+
+    private async Task SendCopyAsync()
+    {
+        try
+        {
+            if (!Task.IsCompleted && _clock.Now < _deadline && _sendCopy() is { } copy)
+                TrySetResult(await new ReaderAwaitable(copy));
+        }
+        catch (Exception)
+        {
+            // Only a failure of the original call is reported.
+        }
+    }
+}

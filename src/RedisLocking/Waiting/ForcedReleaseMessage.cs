@@ -1,0 +1,34 @@
+using System.Globalization;
+
+namespace RedisLocking.Waiting;
+
+/// <summary>
+/// Represents a message about a forced release. The format of version 2 is <c>v2 database token key</c>, separated by spaces. The
+/// key is last because it can contain spaces. Version 1, <c>v1 token key</c>, doesn't specify the logical database. If its token
+/// starts with a zero, it's a copy of a version 2 message.
+/// </summary>
+/// <param name="Database">The logical database, or null if the message doesn't specify it.</param>
+/// <param name="Token">The fencing token of the forced release. All leases on the lock that have a smaller token are revoked.</param>
+/// <param name="LockKey">The key of the lock.</param>
+internal readonly record struct ForcedReleaseMessage(int? Database, FencingToken Token, string LockKey)
+{
+    /// <summary>
+    /// Parses a message. Returns false for a copy and for an unknown version, in which case holders detect the loss at their next renewal.
+    /// </summary>
+    public static bool TryParse(string? message, out ForcedReleaseMessage forced)
+    {
+        forced = default;
+        if (message?.Split(' ', 3) is ["v1", var token, var key])
+            return !token.StartsWith('0') && TryCreate(database: null, token, key, out forced);
+        return message?.Split(' ', 4) is ["v2", var databaseText, var tokenText, var lockKey]
+            && int.TryParse(databaseText, NumberStyles.None, CultureInfo.InvariantCulture, out var database)
+            && TryCreate(database, tokenText, lockKey, out forced);
+    }
+
+    private static bool TryCreate(int? database, string token, string key, out ForcedReleaseMessage forced)
+    {
+        var isToken = FencingToken.TryParse(token, CultureInfo.InvariantCulture, out var parsed);
+        forced = isToken ? new ForcedReleaseMessage(database, parsed, key) : default;
+        return isToken;
+    }
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+
+namespace RedisLocking.Waiting;
+
+/// <summary>
+/// Represents a handoff message. The format of version 1 is <c>v1 token window id key</c>, separated by spaces. The key is last
+/// because it can contain spaces.
+/// </summary>
+internal readonly record struct HandoffMessage(FencingToken Token, TimeSpan HandoffWindow, string LeaseId, string LockKey)
+{
+    private const int FieldCount = 5;
+    private const long MaxWindowMilliseconds = 60_000;
+
+    /// <summary>Parses a message. Returns false for an unknown version, in which case the waiter finds the handoff when it next polls.</summary>
+    public static bool TryParse(string? message, out HandoffMessage handoff)
+    {
+        handoff = default;
+        if (message?.Split(' ', FieldCount) is not ["v1", var token, var window, var leaseId, var key]
+            || !FencingToken.TryParse(token, CultureInfo.InvariantCulture, out var parsed)
+            || !long.TryParse(window, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
+            || milliseconds > MaxWindowMilliseconds)
+        {
+            return false;
+        }
+
+        handoff = new HandoffMessage(parsed, TimeSpan.FromMilliseconds(milliseconds), leaseId, key);
+        return true;
+    }
+}

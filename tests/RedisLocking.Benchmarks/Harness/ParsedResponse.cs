@@ -1,0 +1,41 @@
+using System.Buffers.Text;
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace RedisLocking.Benchmarks.Harness;
+
+/// <summary>Represents the parts of an HTTP response that the load generator needs.</summary>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct ParsedResponse(int Status, string? Location)
+{
+    /// <summary>Parses a response. Returns false if it's incomplete.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, out ParsedResponse response)
+    {
+        response = default;
+        var headersEnd = bytes.IndexOf("\r\n\r\n"u8);
+        if (headersEnd < 0)
+            return false;
+        var headers = bytes[..(headersEnd + 2)];
+        if (!IsComplete(headers, bytes[(headersEnd + 4)..]))
+            return false;
+        _ = Utf8Parser.TryParse(headers["HTTP/1.1 ".Length..], out int status, out _);
+        response = new ParsedResponse(status, Header(headers, "Location: "u8) is { IsEmpty: false } location ? Encoding.ASCII.GetString(location) : null);
+        return true;
+    }
+
+    private static bool IsComplete(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> body)
+    {
+        if (Header(headers, "Content-Length: "u8) is { IsEmpty: false } length)
+            return Utf8Parser.TryParse(length, out int bytes, out _) && body.Length >= bytes;
+        return Header(headers, "Transfer-Encoding: "u8).IsEmpty || body.EndsWith("0\r\n\r\n"u8);
+    }
+
+    private static ReadOnlySpan<byte> Header(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> name)
+    {
+        var index = headers.IndexOf(name);
+        if (index < 0)
+            return [];
+        var value = headers[(index + name.Length)..];
+        return value[..value.IndexOf("\r\n"u8)];
+    }
+}

@@ -1,0 +1,97 @@
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Idempotency;
+
+/// <summary>Verifies that the fencing token determines which request can run and store its response.</summary>
+public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
+    where TFixture : ProviderFixture
+{
+    private static readonly LockName Name = "idempotency:a";
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private static readonly byte[] Request = [1, 0, 255, 13, 10], OtherRequest = [1, 0, 255, 13, 11], Response = [0, 1, 2, 254, 255], OtherResponse = [7];
+
+    private IAnswerStore Store => GetStore(Locks);
+
+    private IAnswerStore OtherStore => GetStore(OtherLocks);
+
+    [Fact]
+    public async Task First_request_begins_the_record_and_its_stored_response_is_found()
+    {
+        (await Store.FindAsync(Name).WithPatience()).ShouldBeNull();
+
+        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithPatience(), 5, Request, response: null);
+        ShouldBe(await OtherStore.FindAsync(Name).WithPatience(), 5, Request, response: null);
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience()).ShouldBeTrue();
+
+        ShouldBe(await OtherStore.FindAsync(Name).WithPatience(), 5, Request, Response);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(6), Request, Day).WithPatience(), 5, Request, Response);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(7), OtherRequest, Day).WithPatience(), 5, Request, Response);
+    }
+
+    [Fact]
+    public async Task Retry_takes_over_a_record_without_a_response_only_if_the_request_is_the_same()
+    {
+        await Store.BeginAsync(Name, new(5), Request, Day).WithPatience();
+
+        ShouldBe(await OtherStore.BeginAsync(Name, new(6), OtherRequest, Day).WithPatience(), 5, Request, response: null);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(7), Request, Day).WithPatience(), 7, Request, response: null);
+    }
+
+    [Fact]
+    public async Task Request_that_lost_its_lock_cannot_store_a_response_after_the_next_request_has_started()
+    {
+        await Store.BeginAsync(Name, new(5), Request, Day).WithPatience();
+        await OtherStore.BeginAsync(Name, new(6), Request, Day).WithPatience();
+
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience()).ShouldBeFalse();
+        ShouldBe(await Store.FindAsync(Name).WithPatience(), 6, Request, response: null);
+        (await OtherStore.KeepAsync(new(Name, new(6), Request, OtherResponse, Day)).WithPatience()).ShouldBeTrue();
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience()).ShouldBeFalse();
+        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithPatience(), 6, Request, OtherResponse);
+    }
+
+    [Fact]
+    public async Task A_request_that_begins_after_a_later_one_sees_its_token()
+    {
+        await Store.BeginAsync(Name, new(9_007_199_254_740_991), Request, Day).WithPatience();
+
+        ShouldBe(await OtherStore.BeginAsync(Name, new(9_007_199_254_740_990), Request, Day).WithPatience(), 9_007_199_254_740_991, Request, response: null);
+    }
+
+    [TimedFact]
+    public async Task Record_expires_after_its_retention_time()
+    {
+        await Store.BeginAsync(Name, new(5), Request, TimeSpan.FromMilliseconds(200)).WithPatience();
+        await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
+        await GoneAsync();
+
+        // The record expired while its request was running.
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, TimeSpan.FromMilliseconds(200))).WithPatience()).ShouldBeTrue();
+        await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
+        await GoneAsync();
+        ShouldBe(await Store.BeginAsync(Name, new(6), OtherRequest, Day).WithPatience(), 6, OtherRequest, response: null);
+    }
+
+    [Fact]
+    public async Task Stored_response_is_not_a_lock()
+    {
+        await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience();
+
+        (await Administration.ListAsync().WithPatience()).Locks.ShouldBeEmpty();
+        await using var lease = await Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        ShouldBe(await Store.FindAsync(Name).WithPatience(), 5, Request, Response);
+    }
+
+    private Task GoneAsync() => Eventually.BecomesTrueAsync(async () => await OtherStore.FindAsync(Name) is null, "the record has expired");
+
+    private static void ShouldBe(AnswerRecord? record, long token, byte[] request, byte[]? response)
+    {
+        record.ShouldNotBeNull().Token.Value.ShouldBe(token);
+        record.IsOf(request).ShouldBeTrue();
+        record.Answer?.ToArray().ShouldBe(response);
+        record.Answer.HasValue.ShouldBe(response is not null);
+    }
+
+    private static IAnswerStore GetStore(ILockProvider locks) => (IAnswerStore)((IServiceProvider)locks).GetService(typeof(IAnswerStore))!;
+}

@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using Medallion.Threading;
+using RedisLocking.TestSupport;
+using RedisLocking.TestWorker;
+using RedisLocking.TestWorker.Migration;
+
+namespace RedisLocking.Migration.Tests;
+
+/// <summary>Replaces processes one at a time under load: from the old library to both libraries, then to RedisLocking, and back.</summary>
+[Tier.System]
+public sealed class RollingDeploymentTests : IAsyncDisposable
+{
+    private const int InstanceCount = 6;
+
+    private readonly ConcurrentBag<WorkerProcess> _started = [];
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var server in _started)
+            await server.DisposeAsync();
+    }
+
+    [Fact]
+    [Tier.Campaign]
+    public async Task Rolling_migration_causes_no_second_holder_deadlock_or_leaked_lock()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        var servers = await Task.WhenAll(Enumerable.Range(0, InstanceCount).Select(_ => StartAsync(redis, Deployment.Old)));
+
+        foreach (var next in new[] { Deployment.Both, Deployment.New, Deployment.Both, Deployment.Old })
+        {
+            for (var index = 0; index < InstanceCount; index++)
+            {
+                await StopAsync(servers[index]);
+                servers[index] = await StartAsync(redis, next);
+                (await Task.WhenAll(servers.Select(TryRunRoundsAsync))).ShouldAllBe(works => works);
+            }
+        }
+
+        await Task.WhenAll(servers.Select(StopAsync));
+        await AssertNothingIsLockedAsync(redis);
+    }
+
+    // Verifies that the previous test can detect a second holder.
+    [Fact]
+    public async Task Skipping_the_TogetherWith_deployment_allows_two_holders()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        var old = await StartAsync(redis, Deployment.Old);
+        var next = await StartAsync(redis, Deployment.New);
+
+        await Eventually.BecomesTrueAsync(async () => !await TryRunRoundsAsync(old) || !await TryRunRoundsAsync(next), "a server found a second holder");
+    }
+
+    private async Task<WorkerProcess> StartAsync(RedisServer redis, Deployment deployment)
+    {
+        var server = await WorkerProcess.StartAsync(redis, "migrate", deployment.ToString());
+        _started.Add(server);
+        return server;
+    }
+
+    /// <summary>Waits until the process has completed more rounds of locking. Returns false if it has failed.</summary>
+    private static async Task<bool> TryRunRoundsAsync(WorkerProcess server)
+    {
+        try
+        {
+            await server.SendAsync("work");
+        }
+        catch (IOException)
+        {
+            return false; // The process has exited.
+        }
+
+        return await server.NextLineOrEndAsync() == "worked";
+    }
+
+    private static async Task StopAsync(WorkerProcess server)
+    {
+        await server.SendAsync("end");
+        (await server.NextLineAsync()).ShouldBe("ended");
+    }
+
+    private static async Task AssertNothingIsLockedAsync(RedisServer redis)
+    {
+        await using var old = await MigratingInstance.StartAsync(redis.ConnectionString, Deployment.Old);
+        (await old.Administration.ListAsync()).Locks.ShouldBeEmpty();
+        await using var all = await old.Locks.TryAcquireAllLocksAsync(["a", "b", "c"]);
+        all.ShouldNotBeNull();
+    }
+}

@@ -1,0 +1,53 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.Lifetimes;
+
+/// <summary>The timer that detects a lost lease also renews all other leases, so it must not wait for the store.</summary>
+[Tier.System]
+public sealed class LeaseLossThreadTests
+{
+    [Fact]
+    public async Task Store_is_not_called_on_the_thread_that_detects_a_lost_lease()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var network = TcpProxy.Start(server.Port);
+        var time = new ManualTime();
+        var clock = new WatchedClock();
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = network.Endpoint }, time);
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) },
+            clock);
+        await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await store.PutAsync("a", 1, Lifetime.Of(lease));
+        await server.CliAsync("DEL", "locks:{node:7}");
+        network.HoldReplies();
+
+        clock.Watch(() => time.Advance(TimeSpan.FromMinutes(5)));
+
+        network.PassReplies();
+        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "store:{a}")).Number == 0, "the entry is removed");
+        clock.WasRead.ShouldBeFalse();
+    }
+
+    /// <summary>Detects store calls on one thread. Every store call starts by reading the clock.</summary>
+    private sealed class WatchedClock : TimeProvider
+    {
+        private volatile Thread? _watched;
+
+        public bool WasRead { get; private set; }
+
+        public void Watch(Action act)
+        {
+            _watched = Thread.CurrentThread;
+            act();
+            _watched = null;
+        }
+
+        public override long GetTimestamp()
+        {
+            if (Thread.CurrentThread == _watched)
+                WasRead = true;
+            return base.GetTimestamp();
+        }
+    }
+}

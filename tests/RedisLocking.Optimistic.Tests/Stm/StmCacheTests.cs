@@ -1,0 +1,168 @@
+using Microsoft.Extensions.Time.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.Stm;
+
+/// <summary>Tests the number of requests that a transaction body needs when this process has cached its entries.</summary>
+[Tier.Unit]
+public sealed class StmCacheTests
+{
+    // Disable the delay between attempts, because nothing advances the fake clock.
+    private static readonly StmOptions NoPause = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly InMemoryVersionedStore _entries;
+    private readonly CountedStore _store;
+
+    public StmCacheTests()
+    {
+        _entries = new InMemoryVersionedStore(timeProvider: _time);
+        _store = new CountedStore(_entries);
+    }
+
+    [Fact]
+    public async Task Cached_entry_saves_the_read_request()
+    {
+        await AddAsync("a");
+        _store.Requests.ShouldBe(2);
+
+        await AddAsync("a");
+        _store.Requests.ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Stale_cached_entry_requires_two_commit_requests()
+    {
+        await AddAsync("a");
+        await _entries.PutAsync("a", 10);
+
+        await AddAsync("a");
+
+        _store.Requests.ShouldBe(4);
+        _store.Conflicts.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Entries_written_together_are_cached_together()
+    {
+        await AddAsync("a", "b");
+        _store.Requests.ShouldBe(3);
+
+        await AddAsync("b", "a");
+        _store.Requests.ShouldBe(4);
+    }
+
+    [Fact]
+    public async Task Cached_entry_expires_after_one_second()
+    {
+        await AddAsync("a");
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await AddAsync("a");
+
+        _store.Requests.ShouldBe(4);
+    }
+
+    [Fact]
+    public async Task Large_value_is_not_cached()
+    {
+        await _entries.PutAsync("a", new string('a', 3000));
+        for (var time = 0; time < 2; time++)
+            await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<string>("a")));
+
+        _store.Requests.ShouldBe(4);
+    }
+
+    [Theory]
+    [InlineData(StmIsolation.RepeatableReads)]
+    [InlineData(StmIsolation.ReadCommitted)]
+    public async Task Weaker_isolation_levels_do_not_use_the_cache(StmIsolation isolation)
+    {
+        await AddAsync("a");
+
+        await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1), isolation);
+
+        _store.Requests.ShouldBe(4);
+    }
+
+    [Fact]
+    public async Task Concurrent_bodies_in_one_process_do_not_conflict_on_the_same_entry()
+    {
+        const int bodies = 50;
+        await AddAsync("a");
+
+        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(() => AddAsync("a")))).WithPatience();
+
+        (await _entries.GetAsync<int>("a"))!.Value.ShouldBe(1 + bodies);
+        _store.Conflicts.ShouldBe(0);
+        _store.Requests.ShouldBe(2 + bodies);
+    }
+
+    [Fact]
+    public async Task Concurrent_bodies_in_one_process_do_not_conflict_on_a_sequence()
+    {
+        const int bodies = 150;
+        await AddNumberAsync();
+
+        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(AddNumberAsync))).WithPatience();
+
+        (await _entries.Sequence("order").PeekAsync()).ShouldBe(2 + bodies);
+        _store.Conflicts.ShouldBe(0);
+
+        Task AddNumberAsync() => _store.RunAsync(async tx => tx.Put($"order:{(await tx.NextAsync("order")).First}", "new"), NoPause);
+    }
+
+    [Fact]
+    public async Task Changing_a_group_member_does_not_cause_a_conflict_for_the_next_body()
+    {
+        for (var time = 0; time < 3; time++)
+            await _store.RunAsync(async tx => tx.Put("{g}:a", await tx.GetGroupVersionAsync("g")));
+
+        _store.Conflicts.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Transaction_body_waits_only_for_commits_that_write_what_it_reads()
+    {
+        await AddAsync("a");
+        var gate = new TaskCompletionSource();
+        _store.Gate = gate.Task;
+        var writing = AddAsync("a");
+        var waiting = AddAsync("a");
+        _store.Gate = Task.CompletedTask;
+
+        await AddAsync("b").WithPatience();
+        waiting.IsCompleted.ShouldBeFalse();
+        gate.SetResult();
+
+        (await writing.WithPatience()).ShouldBe(2);
+        (await waiting.WithPatience()).ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Waiting_for_another_commit_can_be_canceled()
+    {
+        await AddAsync("a");
+        var gate = new TaskCompletionSource();
+        _store.Gate = gate.Task;
+        var writing = AddAsync("a");
+        using var cancel = new CancellationTokenSource();
+        var waiting = _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1), cancellationToken: cancel.Token);
+
+        await cancel.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        gate.SetResult();
+        (await writing.WithPatience()).ShouldBe(2);
+    }
+
+    private Task<int> AddAsync(params string[] keys) => _store.RunAsync(
+        async tx =>
+        {
+            var sum = 0;
+            foreach (var key in keys)
+                tx.Put(key, sum = await tx.GetAsync<int>(key) + 1);
+            return sum;
+        },
+        NoPause);
+}

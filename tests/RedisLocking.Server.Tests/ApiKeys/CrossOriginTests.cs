@@ -1,0 +1,39 @@
+using System.Net;
+using RedisLocking.Server.ApiKeys;
+using RedisLocking.Server.Tests.Hosting;
+
+namespace RedisLocking.Server.Tests.ApiKeys;
+
+/// <summary>Tests cross-origin browser requests to a service.</summary>
+[Tier.Unit]
+public sealed class CrossOriginTests
+{
+    [Theory]
+    [InlineData("Origin", "https://elsewhere.example", 403)]
+    [InlineData("Origin", "null", 403)]
+    [InlineData("Sec-Fetch-Site", "cross-site", 403)]
+    [InlineData("Sec-Fetch-Site", "same-site", 403)]
+    [InlineData("Sec-Fetch-Site", "same-origin", 201)]
+    [InlineData("User-Agent", "curl", 201)]
+    public async Task Cross_origin_write_is_rejected_when_the_service_has_no_keys(string header, string value, int status)
+    {
+        await using var service = await TestService.StartAsync();
+
+        ((int)(await service.Http.PostAsync("/v1/locks/a", body: null, (header, value))).Status).ShouldBe(status);
+        (await service.Http.GetAsync("/v1/locks/a", (header, value))).Status.ShouldBe(status == 201 ? HttpStatusCode.OK : HttpStatusCode.NotFound);
+    }
+
+    [Fact]
+    public async Task Same_origin_request_or_request_with_a_key_is_allowed()
+    {
+        var key = NewApiKey.Create();
+        await using var open = await TestService.StartAsync();
+        await using var closed = await TestService.StartAsync(
+            "Service:ApiKeys:0:Name=page", $"Service:ApiKeys:0:Hash={key.Hash}", "Service:ApiKeys:0:Scopes:0=lock");
+        using var page = closed.Http.With(key.Key);
+
+        (await open.Http.PostAsync("/v1/locks/a", body: null, ("Origin", open.Address.GetLeftPart(UriPartial.Authority)))).Status
+            .ShouldBe(HttpStatusCode.Created);
+        (await page.PostAsync("/v1/locks/a", body: null, ("Origin", "https://elsewhere.example"))).Status.ShouldBe(HttpStatusCode.Created);
+    }
+}

@@ -1,5 +1,0 @@
-namespace RedisLocking.Server.Tests.Dashboard;
-
-/// <summary>Defines a collection of resource-intensive tests that don't run in parallel with other tests.</summary>
-[CollectionDefinition(nameof(Crowds), DisableParallelization = true)]
-public sealed class Crowds;

@@ -1,0 +1,5 @@
+namespace RedisLocking.Server.Tests.Dashboard;
+
+/// <summary>Defines a collection of resource-intensive tests that don't run in parallel with other tests.</summary>
+[CollectionDefinition(nameof(LoadTestGroup), DisableParallelization = true)]
+public sealed class LoadTestGroup;

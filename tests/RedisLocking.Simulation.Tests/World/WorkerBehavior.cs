@@ -1,0 +1,98 @@
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>Makes a worker's random choices: what it requests and how long each step takes.</summary>
+/// <param name="run">The run.</param>
+/// <param name="process">The worker's process.</param>
+/// <param name="number">The worker's number in its process.</param>
+internal sealed class WorkerBehavior(Run run, Process process, int number)
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMicroseconds(10);
+
+    private Scenario Scenario => run.Scenario;
+
+    private Dice Dice => run.Dice;
+
+    private bool IsCrowded => Scenario.Load == Load.Crowded;
+
+    private bool IsImpatient => Scenario.Load == Load.Impatient;
+
+    private bool KeepsSemaphoreBusy => Scenario.Load == Load.Saturated && process.Name == 'A';
+
+    public int Turns() => Scenario.Load switch
+    {
+        Load.Herd => 1,
+        Load.Backlog => 2,
+        Load.Impatient or Load.Saturated => 6,
+        Load.Crowded => Dice.Between(1, 5),
+        _ => Dice.Between(1, 3),
+    };
+
+    public TimeSpan Rest()
+    {
+        if (Scenario.Load is Load.Herd or Load.Backlog || KeepsSemaphoreBusy)
+            return TimeSpan.Zero;
+
+        var skipProbability = IsCrowded || IsImpatient ? 0.8 : 0.5;
+        return Dice.Chance(skipProbability) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+    }
+
+    public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
+
+    public Request Request()
+    {
+        if (Scenario.Load == Load.Herd)
+            return new Request(
+                [$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = Scenario.Ttl - TimeSpan.FromMilliseconds(number) }, TimeSpan.Zero);
+        var names = Scenario.HasAllOf
+            ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main])
+            : [World.Request.Main];
+        var isPlain = Scenario.Load is Load.Backlog or Load.Saturated;
+        var options = new LeaseOptions
+        {
+            Ttl = Scenario.HasMixedTtls && !isPlain ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
+            Owner = Dice.Chance(IsImpatient ? 0.5 : 0.1) && !isPlain ? $"owner{number}" : null,
+            MinHold = !process.IsOlder && Dice.Chance(0.5) ? Scenario.MinHold : null,
+        };
+        return new Request(names, Scenario.HasReaders && Dice.Chance(0.6), options, Wait());
+    }
+
+    public TimeSpan Wait() => Scenario.Load switch
+    {
+        Load.Patient or Load.Backlog or Load.Saturated => Timeout.InfiniteTimeSpan,
+        Load.Impatient when Dice.Chance(0.5) => TimeSpan.Zero,
+        Load.Upgrading => Dice.UpTo(TimeSpan.FromSeconds(3)),
+        _ => Dice.OneOf(TimeSpan.Zero, AbandonDelay(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan),
+    };
+
+    /// <summary>Returns the delay after which the worker cancels its request, or null if it doesn't cancel.</summary>
+    public TimeSpan? Cancellation()
+    {
+        if (IsImpatient)
+            return Dice.Chance(0.5) ? Dice.UpTo(Scenario.Latency) : null;
+
+        var probability = IsCrowded ? 0.3 : 0.2;
+        return Dice.Chance(probability) ? AbandonDelay(TimeSpan.FromSeconds(3)) : null;
+    }
+
+    public bool Exchanges() => Scenario.HasExchanges && Dice.Chance(0.5);
+
+    public bool ReleasesInBackground() => Scenario.ReleasesInBackground && Dice.Chance(0.8);
+
+    // Often choose a time close to MaxHold, where renewals get shorter. A long TTL exists to reveal leftovers, and would only add steps here.
+    public TimeSpan HoldingTime()
+    {
+        var maxTime = Scenario.Ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * (Scenario.MaxHold ?? (1.5 * Scenario.Ttl));
+        return Scenario.Load switch
+        {
+            Load.Patient => Dice.UpTo(TimeSpan.FromSeconds(8)),
+            Load.Herd => 2 * Scenario.Ttl,
+            Load.Backlog => Scenario.LocalPassBudget,
+            Load.Saturated => Dice.UpTo(2 * Scenario.Latency),
+            Load.Crowded or Load.Impatient when Dice.Chance(0.85) => Dice.UpTo(Scenario.Latency),
+            _ => Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, maxTime), maxTime - Dice.UpTo(maxTime / 2)),
+        };
+    }
+
+    // Under crowded load, waiters leave while permits are being passed, so later waiters inherit their tokens and queue entries.
+    private TimeSpan AbandonDelay(TimeSpan maxTime) => IsCrowded ? Moment + Dice.UpTo(6 * Scenario.Latency) : Dice.Scale(Moment, maxTime);
+}

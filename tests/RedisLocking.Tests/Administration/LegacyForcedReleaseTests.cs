@@ -1,0 +1,86 @@
+using System.Globalization;
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Administration;
+
+/// <summary>Tests forced releases between processes of this version and of the first release, whose messages don't identify the logical database.</summary>
+[Tier.Redis]
+public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
+{
+    private const string Name = "document:42";
+    private const string Key = "locks:{document:42}";
+    private const string Channel = "locks:wake:forced";
+
+    // Renewals occur every 20 minutes, so a holder that detects the loss sooner must have been notified.
+    private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public async Task Forced_release_by_the_first_release_is_detected_by_a_current_holder(int database)
+    {
+        await using var peer = await OpenAsync(database);
+        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var administrator = await Server.ConnectAsync();
+        await administrator.SendAsync("SELECT", database.ToString(CultureInfo.InvariantCulture));
+
+        await administrator.SendAsync("DEL", Key);
+        await PublishAsync(administrator, lease);
+
+        await lease.Lost.CancelledAsync();
+    }
+
+    [Fact]
+    [NotOnGarnet]
+    public async Task Forced_release_by_the_first_release_in_another_database_does_not_affect_the_lease()
+    {
+        await using var peer = await OpenAsync(database: 1);
+        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var before = await Server.ScriptsRunAsync();
+
+        await using (var administrator = await Server.ConnectAsync())
+            await PublishAsync(administrator, lease);
+
+        await Server.UntilScriptRunAsync(before);
+        await peer.Locks.Administration.FindAsync(Name).WithPatience(); // Redis replies to this call after the previous check.
+        lease.ThrowIfLost();
+    }
+
+    // The first release expects a message with three parts, where the first part is v1 and the second is an integer.
+    [Fact]
+    public async Task Forced_release_publishes_a_message_that_the_first_release_can_parse()
+    {
+        await using var peer = await OpenAsync(database: 3);
+        await using var holder = await Server.ConnectAsync();
+        await holder.SendAsync("SUBSCRIBE", Channel);
+        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+
+        var forced = (await peer.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
+
+        string[] messages = [(await holder.ReadAsync()).Texts[2]!, (await holder.ReadAsync()).Texts[2]!];
+        messages[0].ShouldBe($"v2 3 {forced.FencingToken} {Key}");
+        messages[0].Split(' ', 3)[0].ShouldNotBe("v1");
+        var parts = messages[1].Split(' ', 3);
+        parts[0].ShouldBe("v1");
+        FencingToken.Parse(parts[1], CultureInfo.InvariantCulture).ShouldBe(forced.FencingToken);
+        parts[2].ShouldBe(Key);
+    }
+
+    private static async Task PublishAsync(RespConnection administrator, ILockLease lease) =>
+        (await administrator.SendAsync("PUBLISH", Channel, $"v1 {lease.FencingToken.Value + 1} {Key}")).Number.ShouldBe(1);
+
+    private async Task<Peer> OpenAsync(int database)
+    {
+        var peer = await Peer.OpenAsync(
+            Server,
+            configure: options =>
+            {
+                options.ConnectionString += $",defaultDatabase={database}";
+                options.Ttl = Ttl;
+            });
+        await Eventually.BecomesTrueAsync(
+            async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process is subscribed to forced releases");
+        return peer;
+    }
+}

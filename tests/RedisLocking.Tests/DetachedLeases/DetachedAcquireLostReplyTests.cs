@@ -1,0 +1,77 @@
+using RedisLocking.Tests.Permits;
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.DetachedLeases;
+
+/// <summary>Tests acquiring a free lock as a detached lease in one call when the reply is lost.</summary>
+[Tier.System]
+public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
+{
+    [Fact]
+    public async Task Detached_acquire_recovers_from_a_lost_reply()
+    {
+        await Peer.Locks.Mutex("warm-up").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
+
+        var handle = (await Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience()).ShouldNotBeNull();
+
+        await cut.WithPatience();
+        (await Others.Locks.Mutex("document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Detached_acquire_whose_lost_reply_cannot_be_recovered_is_swept()
+    {
+        await (await Peer.Locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await Peer.Network.RefuseConnectionsAsync();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
+
+        await Should.ThrowAsync<LockUnavailableException>(
+            () => Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1)).WithPatience());
+
+        await cut.WithPatience();
+        Peer.Network.AcceptConnections();
+        await Server.UntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task Concurrent_detached_and_regular_acquisitions_are_exclusive_and_get_increasing_tokens()
+    {
+        var holders = 0;
+        var last = 0L;
+        var total = 0;
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(async number =>
+        {
+            var locks = number % 2 == 0 ? Peer.Locks : Others.Locks;
+            for (var round = 0; round < 50; round++)
+            {
+                if (number % 4 == 0)
+                {
+                    // Some workers use a regular lease, which can be passed to another waiter in the process.
+                    await using var lease = await locks.Mutex("document:42").AcquireAsync(TimeSpan.FromMinutes(1));
+                    await HoldAsync(lease.FencingToken);
+                    continue;
+                }
+
+                var detached = locks.Attach((await locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1))).ShouldNotBeNull());
+                await HoldAsync(detached.FencingToken);
+                (await detached.ReleaseAsync()).ShouldBeTrue();
+            }
+        })).WaitAsync(TimeSpan.FromMinutes(2));
+
+        total.ShouldBe(16 * 50);
+        await Server.UntilNothingIsLeftAsync();
+
+        async Task HoldAsync(FencingToken token)
+        {
+            Interlocked.Increment(ref holders).ShouldBe(1);
+            token.Value.ShouldBeGreaterThan(last);
+            last = token.Value;
+            total++;
+            await Task.Yield();
+            Interlocked.Decrement(ref holders);
+        }
+    }
+}

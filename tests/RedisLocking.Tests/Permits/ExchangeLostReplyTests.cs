@@ -1,0 +1,115 @@
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Permits;
+
+/// <summary>Tests lost replies to an upgrade, a downgrade, or the release that follows one.</summary>
+[Tier.System]
+public sealed class ExchangeLostReplyTests : LostReplyTestBase
+{
+    private const string Key = "locks:{catalog}";
+
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+
+    [Fact]
+    public async Task Upgrade_recovers_from_a_lost_reply()
+    {
+        var reader = await ReadAsync();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
+
+        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+
+        await cut.WithPatience();
+        await ShouldBeSoleHolderAsync(writer);
+    }
+
+    [Fact]
+    public async Task Waiting_upgrade_succeeds_when_the_reply_to_joining_the_queue_is_lost()
+    {
+        var reader = await ReadAsync();
+        var other = await Others.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
+        var upgrading = reader.UpgradeAsync(Long).AsTask();
+        await cut.WithPatience();
+        await Server.UntilQueuedAsync(Key);
+
+        await other.DisposeAsync();
+
+        await ShouldBeSoleHolderAsync(await upgrading.WithPatience());
+    }
+
+    [Fact]
+    public async Task Upgrade_whose_lost_reply_cannot_be_recovered_reverts_to_the_reader()
+    {
+        var reader = await ReadAsync();
+        await Peer.Network.RefuseConnectionsAsync();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
+        await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience());
+        await cut.WithPatience();
+        (await Server.HoldersAsync(Key)).ShouldNotBe([reader.LeaseId]);
+
+        Peer.Network.AcceptConnections();
+
+        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
+        reader.ThrowIfLost();
+        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await Server.UntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task Lost_release_of_an_upgraded_writer_leaves_no_reader_behind()
+    {
+        var writer = await (await ReadAsync()).UpgradeAsync(TimeSpan.Zero).WithPatience();
+        var detained = Peer.Network.DetainNextRequestContaining("{catalog}");
+
+        await Should.ThrowAsync<LockUnavailableException>(() => writer.ReleaseAsync().WithPatience());
+
+        await detained.Caught.WithPatience();
+        await Server.UntilNothingIsLeftAsync();
+        await detained.DeliverAsync();
+        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+    }
+
+    [Fact]
+    public async Task Downgrade_recovers_from_a_lost_reply()
+    {
+        var writer = await WriteAsync();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
+
+        var reader = await writer.DowngradeAsync().WithPatience();
+
+        await cut.WithPatience();
+        await ShouldBeSoleHolderAsync(reader);
+    }
+
+    [Fact]
+    public async Task Downgrade_whose_lost_reply_cannot_be_recovered_loses_the_writer_and_is_swept()
+    {
+        var writer = await WriteAsync();
+        await Peer.Network.RefuseConnectionsAsync();
+        var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
+
+        await Should.ThrowAsync<LockUnavailableException>(() => writer.DowngradeAsync().WithPatience());
+
+        // The write lease must be lost, because other readers might already hold the lock.
+        await cut.WithPatience();
+        writer.Lost.IsCancellationRequested.ShouldBeTrue();
+        Should.Throw<LockLostException>(writer.ThrowIfLost);
+        Peer.Network.AcceptConnections();
+        await Server.UntilNothingIsLeftAsync();
+        await writer.DisposeAsync();
+    }
+
+    private async Task<ILockLease> ReadAsync() => await Peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+
+    private async Task<ILockLease> WriteAsync() => await Peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+
+    private async Task ShouldBeSoleHolderAsync(ILockLease lease)
+    {
+        lease.ThrowIfLost();
+        (await Server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);
+        FencingToken.Parse((await Server.CliAsync("GET", "locks:token")).Text!).ShouldBeGreaterThanOrEqualTo(lease.FencingToken);
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await Server.UntilNothingIsLeftAsync();
+    }
+}

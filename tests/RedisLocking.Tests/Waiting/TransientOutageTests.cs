@@ -1,0 +1,158 @@
+using RedisLocking.Tests.DetachedLeases;
+using RedisLocking.Tests.Quorum;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Waiting;
+
+/// <summary>Tests callers that wait while Redis is unavailable for longer than the operation deadline.</summary>
+[Tier.System]
+public sealed class TransientOutageTests : LostReplyTestBase
+{
+    private const string Key = "locks:{job}";
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(1);
+
+    [Theory]
+    [InlineData("mutex", "stall")]
+    [InlineData("mutex", "restart")]
+    [InlineData("permit", "stall")]
+    [InlineData("permit", "restart")]
+    [InlineData("several", "stall")]
+    [InlineData("detached", "stall")]
+    [InlineData("leader", "restart")]
+    public async Task A_wait_for_a_free_lock_outlasts_an_outage(string kind, string outage)
+    {
+        await using var locks = await OpenAsync();
+        if (outage == "stall")
+            Server.Pause();
+        else
+            await Server.KillAsync();
+
+        var waiting = UseAsync(locks, kind);
+        await OutlastDeadlineAsync(locks);
+        waiting.IsCompleted.ShouldBeFalse();
+        if (outage == "stall")
+            Server.Resume();
+        else
+            await Server.RestartAsync();
+
+        await waiting.WithPatience();
+        await Eventually.BecomesTrueAsync(async () => await Server.KeysAsync() is ["locks:token"], "no lock is left");
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("permit")]
+    public async Task Waiter_keeps_its_queue_position_through_a_stall(string kind)
+    {
+        await using var locks = await OpenAsync();
+        var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var waiting = locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        var queueEntries = await Server.UntilQueuedAsync(Key);
+
+        Server.Pause();
+        await OutlastDeadlineAsync(locks);
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync().WithPatience());
+        Server.Resume();
+
+        await Server.UntilScriptRunAsync();
+        (await Server.QueueEntriesAsync(Key)).ShouldBe(queueEntries);
+        await holder.DisposeAsync();
+        await using var lease = await waiting.WithPatience();
+    }
+
+    [Fact]
+    public async Task Wait_that_expires_during_an_outage_throws_instead_of_reporting_a_conflict()
+    {
+        await using var locks = await OpenAsync();
+        await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
+        var patient = locks.Mutex("job").TryAcquireAsync(Ttl).AsTask();
+        await Server.UntilQueuedAsync(Key);
+        await Server.KillAsync();
+
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithPatience());
+
+        patient.IsCompleted.ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Infinite_wait_fails_when_the_outage_exceeds_MaxOutage(bool isKilled)
+    {
+        await using var locks = await OpenAsync(maxOutage: Deadline * 4);
+        await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
+        var waiting = locks.Mutex("job").TryAcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
+        await Server.UntilQueuedAsync(Key);
+
+        if (isKilled)
+            await Server.KillAsync();
+        else
+            Server.Pause();
+
+        await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
+        if (!isKilled)
+            Server.Resume();
+    }
+
+    [Fact]
+    public async Task The_first_call_does_not_wait_for_a_Redis_that_refuses_connections()
+    {
+        await Server.KillAsync();
+        await using var locks = Providers.Open(Server, TolerateOutages);
+
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").AcquireAsync(Ttl).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.AllOf("a", "b").AcquireAsync(Ttl).WithPatience());
+    }
+
+    [Fact]
+    public async Task A_wait_outlasts_the_stall_of_a_majority()
+    {
+        await using var five = await FiveServers.StartAsync();
+        var locks = five.Open(options =>
+        {
+            TolerateOutages(options);
+            options.Ttl = TimeSpan.FromSeconds(10);
+        });
+        await locks.WarmUpAsync();
+        Array.ForEach(five.Servers[..3], server => server.Pause());
+
+        var waiting = UseAsync(locks, "mutex");
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithPatience());
+        Array.ForEach(five.Servers[..3], server => server.Resume());
+
+        await waiting.WithPatience();
+    }
+
+    private static void TolerateOutages(RedisLockOptions options) => (options.Ttl, options.OperationDeadline, options.MaxOutage) = (Ttl, Deadline, Ttl);
+
+    private static async Task UseAsync(ILockProvider locks, string kind)
+    {
+        await using var lease = kind switch
+        {
+            "several" => await locks.AllOf("a", "b").AcquireAsync(Ttl),
+            "detached" => await locks.Attach((await locks.Mutex("job").TryAcquireDetachedAsync(Ttl))!).HoldAsync(),
+            "leader" => await locks.Election("job").CampaignAsync("me"),
+            _ => await locks.LockAs(kind, "job").AcquireAsync(Ttl),
+        };
+        lease.ThrowIfLost();
+    }
+
+    // Calls without a wait fail at their deadline. After three such calls, a call of each waiter has also failed.
+    private static async Task OutlastDeadlineAsync(RedisLockProvider locks)
+    {
+        for (var call = 0; call < 3; call++)
+            await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("other").TryAcquireAsync().WithPatience());
+    }
+
+    private async Task<RedisLockProvider> OpenAsync(TimeSpan? maxOutage = null)
+    {
+        var locks = Providers.Open(Server, options =>
+        {
+            TolerateOutages(options);
+            options.MaxOutage = maxOutage ?? Ttl;
+        });
+        await locks.WarmUpAsync();
+        return locks;
+    }
+}

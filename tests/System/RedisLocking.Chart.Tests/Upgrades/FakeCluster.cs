@@ -1,0 +1,101 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Chart.Tests.Rendering;
+
+namespace RedisLocking.Chart.Tests.Upgrades;
+
+/// <summary>Simulates the part of the Kubernetes API that a server-side Helm dry run uses: discovery, and an installation's Secrets and Services.</summary>
+internal sealed class FakeCluster : IAsyncDisposable
+{
+    private static readonly Dictionary<string, string[]> KindsByGroup = new()
+    {
+        ["v1"] = ["ConfigMap", "Pod", "Secret", "Service", "ServiceAccount"],
+        ["apps/v1"] = ["Deployment", "StatefulSet"],
+        ["networking.k8s.io/v1"] = ["NetworkPolicy"],
+        ["policy/v1"] = ["PodDisruptionBudget"],
+    };
+
+    private readonly WebApplication _application;
+    private readonly Dictionary<string, JsonObject> _objects;
+
+    private FakeCluster(WebApplication application, RenderedChart installed)
+    {
+        _application = application;
+        _objects = installed.OfKind("Secret")
+            .Concat(installed.OfKind("Service"))
+            .ToDictionary(item => $"api/v1/namespaces/shop/{item.Kind.ToLowerInvariant()}s/{item.Name}", item => item.Json);
+    }
+
+    /// <summary>Gets the path of a kubeconfig file for this cluster.</summary>
+    public string Kubeconfig { get; } = Path.GetTempFileName();
+
+    public static async Task<FakeCluster> StartAsync(RenderedChart installed)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var cluster = new FakeCluster(builder.Build(), installed);
+        cluster._application.Run(cluster.RespondAsync);
+        await cluster._application.StartAsync();
+        await File.WriteAllTextAsync(cluster.Kubeconfig, $$"""
+            apiVersion: v1
+            kind: Config
+            clusters: [{ name: stand-in, cluster: { server: "{{cluster._application.Urls.Single()}}" } }]
+            users: [{ name: nobody, user: {} }]
+            contexts: [{ name: stand-in, context: { cluster: stand-in, user: nobody } }]
+            current-context: stand-in
+            """);
+        return cluster;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _application.DisposeAsync();
+        File.Delete(Kubeconfig);
+    }
+
+    private Task RespondAsync(HttpContext context)
+    {
+        var path = context.Request.Path.Value!.Trim('/');
+        var response = Describe(path) ?? _objects.GetValueOrDefault(path);
+        context.Response.StatusCode = response is null ? 404 : 200;
+        return context.Response.WriteAsJsonAsync(
+            response ?? new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Failure", ["reason"] = "NotFound", ["code"] = 404 });
+    }
+
+    /// <summary>Returns the response to a version or discovery request, or null for another path.</summary>
+    private static JsonObject? Describe(string path)
+    {
+        var group = path[(path.IndexOf('/') + 1)..];
+        return path switch
+        {
+            "version" => new JsonObject { ["major"] = "1", ["minor"] = "33", ["gitVersion"] = "v1.33.0" },
+            "api" => new JsonObject { ["kind"] = "APIVersions", ["versions"] = new JsonArray("v1") },
+            "apis" => new JsonObject { ["kind"] = "APIGroupList", ["apiVersion"] = "v1", ["groups"] = new JsonArray([.. KindsByGroup.Keys.Where(name => name != "v1").Select(Group)]) },
+            _ => KindsByGroup.TryGetValue(group, out var kinds) ? Kinds(group, kinds) : null,
+        };
+    }
+
+    private static JsonObject Group(string version)
+    {
+        JsonObject Version() => new() { ["groupVersion"] = version, ["version"] = version.Split('/')[1] };
+        return new JsonObject { ["name"] = version.Split('/')[0], ["versions"] = new JsonArray(Version()), ["preferredVersion"] = Version() };
+    }
+
+    private static JsonObject Kinds(string group, string[] kinds) => new()
+    {
+        ["kind"] = "APIResourceList",
+        ["groupVersion"] = group,
+        ["resources"] = new JsonArray([.. kinds.Select(kind => new JsonObject
+        {
+            ["name"] = kind == "NetworkPolicy" ? "networkpolicies" : $"{kind.ToLowerInvariant()}s",
+            ["singularName"] = kind.ToLowerInvariant(),
+            ["namespaced"] = true,
+            ["kind"] = kind,
+            ["verbs"] = new JsonArray("get"),
+        })]),
+    };
+}

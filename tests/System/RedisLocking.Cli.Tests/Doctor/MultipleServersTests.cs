@@ -1,0 +1,82 @@
+using System.Globalization;
+using RedisLocking.Cli.Doctor;
+using RedisLocking.Cli.Output;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Doctor;
+
+public sealed class MultipleServersTests
+{
+    [Fact]
+    public async Task Doctor_examines_replicas_that_it_finds_through_Sentinel()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15));
+        var replica = redis.Servers[2];
+        await replica.CliAsync("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+
+        var diagnosis = await DoctorRunner.RunAsync(redis.SentinelConnectionString);
+
+        diagnosis.Setup.ShouldBe("sentinel");
+        diagnosis.Nodes.Select(node => node.Role).ShouldBe(["primary", "replica", "replica"]);
+        diagnosis.ShouldHaveOnly(("eviction", Status.Warning), ("persistence", Status.Warning), ("replicas", Status.Warning));
+        diagnosis.Check("eviction").Summary.ShouldStartWith($"On {replica.Endpoint}: The policy is allkeys-lru.");
+        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover starts after 15s.");
+        diagnosis.Check("replicas").Advice!.ShouldContain("min-replicas-to-write");
+        diagnosis.Check("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
+        await DoctorRunner.ShouldBeEmptyAsync(redis.Primary);
+        (await Should.ThrowAsync<CommandException>(DoctorRunner.RunAsync(redis.Sentinels[0].Endpoint))).Message.ShouldContain("is a Sentinel, so add serviceName=");
+    }
+
+    [Fact]
+    public async Task Doctor_warns_when_a_Sentinel_cannot_reach_a_running_replica()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        var replica = redis.Servers[2];
+        var sentinel = redis.Sentinels[0];
+        foreach (var server in redis.Servers.Concat(redis.Sentinels))
+            await server.CliAsync("ACL", "SETUSER", "app", "on", ">secret", "allchannels", "~*", "+@all");
+        await sentinel.CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
+        await replica.CliAsync("ACL", "SETUSER", "default", "-ping");
+        await Eventually.BecomesTrueAsync(
+            async () => (await sentinel.CliAsync("SENTINEL", "REPLICAS", RedisWithSentinels.ServiceName)).Items.Select(RedisInfo.Pairs)
+                .Any(fields => fields["name"] == replica.Endpoint && fields["flags"]!.Contains("s_down", StringComparison.Ordinal)),
+            "the Sentinel takes the replica for down");
+
+        var check = (await DoctorRunner.RunAsync($"{redis.SentinelConnectionString},user=app,password=secret")).Check("sentinels");
+
+        check.Status.ShouldBe(Status.Warning);
+        check.Summary.ShouldContain($"The Sentinel gets no response from {replica.Endpoint}, but this machine does.");
+    }
+
+    [Fact]
+    public async Task Doctor_rejects_a_connection_to_a_replica()
+    {
+        await using var primary = await RedisServer.StartAsync();
+        await using var replica = await RedisServer.StartAsync(
+            new() { ExtraArguments = ["--replicaof", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture)] });
+
+        var failure = await Should.ThrowAsync<CommandException>(DoctorRunner.RunAsync(replica.ConnectionString));
+
+        failure.Message.ShouldContain("connect to the primary");
+    }
+
+    [Fact]
+    public async Task Doctor_examines_every_cluster_primary()
+    {
+        await using var redis = await RedisCluster.StartAsync();
+        var primaries = redis.Nodes.Take(3).ToList();
+        await primaries[1].CliAsync("CONFIG", "SET", "maxmemory", "100mb");
+        await primaries[1].CliAsync("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+        await primaries[2].CliAsync("ACL", "SETUSER", "default", "-xdel");
+
+        var diagnosis = await DoctorRunner.RunAsync(primaries[0].Endpoint);
+
+        diagnosis.Setup.ShouldBe("cluster");
+        diagnosis.Nodes.Count.ShouldBe(6);
+        diagnosis.Check("eviction").Summary.ShouldStartWith($"On {primaries[1].Endpoint}: The policy is volatile-lru.");
+        diagnosis.Check("rights").Summary.ShouldBe($"On {primaries[2].Endpoint}: The Redis user lacks +xdel for versioned values.");
+        await DoctorRunner.ShouldBeEmptyAsync(primaries);
+        diagnosis.ShouldHaveOnly(("eviction", Status.Failed), ("persistence", Status.Warning), ("rights", Status.Warning));
+    }
+}

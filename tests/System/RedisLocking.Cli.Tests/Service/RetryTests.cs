@@ -1,0 +1,215 @@
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Service;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+using static RedisLocking.Cli.Tests.Driving.ScriptedService;
+
+namespace RedisLocking.Cli.Tests.Service;
+
+/// <summary>Tests how redislock retries requests to the lock service.</summary>
+public sealed class RetryTests
+{
+    private static readonly LockRequest Forever = new("job", TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan, "test");
+    private static readonly Response Held = Problem(409, "conflict");
+    private static readonly Response Unavailable = Problem(503, "unavailable");
+
+    private readonly List<string> _messages = [];
+
+    [Theory]
+    [InlineData(503, "unavailable")]
+    [InlineData(503, "store-full")]
+    [InlineData(507, "store-full")]
+    [InlineData(429, "too-many-requests")]
+    [InlineData(409, "request-in-progress")]
+    [InlineData(502, null)]
+    [InlineData(504, null)]
+    public async Task Request_is_retried_with_the_same_key_and_body(int status, string? code)
+    {
+        await using var service = new ScriptedService(request => request.Number > 2 ? Granted : code is null ? new Response(status) : Problem(status, code));
+
+        (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(50) })).ShouldNotBeNull();
+
+        service.Requests.Count.ShouldBe(3);
+        service.Requests.Select(sent => (sent.Key, sent.Body)).Distinct().ShouldHaveSingleItem().Key.ShouldNotBeNull();
+    }
+
+    [Theory]
+    [InlineData(503, "unavailable", "returned 503: Try again.")]
+    [InlineData(507, "store-full", "reports that Redis is out of memory: Try again.")]
+    public async Task Outage_that_outlasts_the_wait_is_reported_as_unavailable(int status, string code, string expectedMessage)
+    {
+        await using var service = new ScriptedService(_ => Problem(status, code));
+
+        var failure = await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Wait = TimeSpan.Zero }, timeout: 3));
+
+        failure.Message.ShouldEndWith(expectedMessage);
+    }
+
+    [Fact]
+    public async Task Waiter_reports_its_retries_only_once()
+    {
+        await using var service = new ScriptedService(request => request.Number > 6 ? Granted : Unavailable);
+
+        (await AcquireAsync(service, Forever, timeout: 2)).ShouldNotBeNull();
+
+        _messages.ShouldHaveSingleItem().ShouldEndWith("returned 503: Try again. Retrying.");
+    }
+
+    [Fact]
+    public async Task Retried_request_does_not_exceed_the_total_wait()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : request.Wait == "0ms" ? Held : null);
+
+        (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(2) }, timeout: 2)).ShouldBeNull();
+
+        service.Requests[^1].Key.ShouldNotBe(service.Requests[0].Key);
+    }
+
+    [Fact]
+    public async Task Stale_in_progress_record_does_not_block_a_free_lock()
+    {
+        await using var service = new ScriptedService(request => request.Wait == "0ms" ? Granted : Problem(409, "request-in-progress"));
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Lease_that_expired_before_its_response_arrived_is_requested_again()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Problem(410, "lease-gone") : Granted);
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+
+        service.Requests.DistinctBy(sent => sent.Key).Count().ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(",\"maxWait\":12.5", "12500ms", 2)]
+    [InlineData(",\"maxWait\":0", "0ms", 2)]
+    [InlineData("", "7s", 4)]
+    [InlineData("", "0ms", 7)]
+    public async Task Client_adapts_to_the_maximum_wait_of_the_service(string member, string allowed, int requests)
+    {
+        await using var service = new ScriptedService(
+            request => request.Wait == allowed ? Granted : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+
+        service.Requests.Count.ShouldBe(requests);
+    }
+
+    [Fact]
+    public async Task Infinite_wait_fails_if_the_service_never_responds()
+    {
+        var time = new ManualTime();
+        await using var backend = new ServiceBackend(
+            new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), apiKey: null, _messages.Add, TimeSpan.FromSeconds(2), time);
+
+        var acquiring = backend.AcquireAsync(Forever, CancellationToken.None);
+        await Eventually.BecomesTrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(70));
+                return acquiring.IsCompleted;
+            },
+            "the wait ended");
+
+        await Should.ThrowAsync<LockUnavailableException>(acquiring);
+    }
+
+    [Fact]
+    public async Task Cancellation_releases_an_in_flight_lease_on_a_service_without_withdrawals()
+    {
+        using var cancellation = new CancellationTokenSource();
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => null,
+            { Path: "/v1/request" } => Problem(404, "not-found"),
+            { Method: "DELETE" } => new Response(204),
+            { Wait: "0ms" } => Problem(422, "idempotency-mismatch"),
+            { Number: 4 } => Problem(409, "request-in-progress"),
+            _ => Granted,
+        });
+        await using var backend = Backend(service, timeout: 30);
+        var acquiring = backend.AcquireAsync(Forever, cancellation.Token);
+        await Eventually.BecomesTrueAsync(() => service.Requests.Count == 1, "the request arrived");
+
+        await cancellation.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience());
+        service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
+        service.Requests.SkipLast(1).DistinctBy(sent => sent.Key).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task Status_404_from_a_previously_working_address_is_retried()
+    {
+        await using var service = new ScriptedService(request => request.Number switch { 1 => Unavailable, 2 => new Response(404), _ => Granted });
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_lease_whose_first_renewal_fails_is_released()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : request.Method == "PUT" ? new Response(500) : Granted);
+
+        await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Ttl = TimeSpan.FromSeconds(1) }));
+
+        service.Requests[^1].Method.ShouldBe("DELETE");
+    }
+
+    [Theory]
+    [InlineData(204, true)]
+    [InlineData(410, false)]
+    public async Task Release_is_retried_with_the_same_key(int status, bool wasHeld)
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : new Response(status));
+        await using var backend = Backend(service, timeout: 30);
+
+        (await backend.ReleaseAsync(Handle, CancellationToken.None).WithPatience()).ShouldBe(wasHeld);
+
+        service.Requests.Select(sent => sent.Key).Distinct().ShouldHaveSingleItem().ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Release_with_a_min_hold_is_retried_until_an_instance_can_read_its_handle()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
+        var handle = await lease.DetachAsync();
+        await using var service = new ScriptedService(request => request.Number == 3 ? new Response(204) : Problem(400, "bad-request"));
+        await using var backend = Backend(service, timeout: 30);
+
+        (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithPatience()).ShouldBeTrue();
+
+        (await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(64);
+        service.Requests.Count.ShouldBe(4);
+    }
+
+    [Fact]
+    public async Task Run_paused_past_its_TTL_exits_with_76_even_if_the_service_is_unavailable()
+    {
+        await using var service = new ScriptedService(request => request.Method == "DELETE" ? Unavailable : Granted);
+        await using var run = Redislock.StartWith(
+            new() { ["REDISLOCK_SERVER"] = service.Address, ["REDISLOCK_TIMEOUT"] = "3s" }, "run", "--key", "job", "--ttl", "5s",
+            "--", "sh", "-c", "kill -STOP $PPID; sleep 5; echo over");
+
+        await run.NextLineAsync();
+        run.Signal(Redislock.Continue);
+
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+    }
+
+    private async Task<AcquiredLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeout = 30)
+    {
+        await using var backend = Backend(service, timeout);
+        return await backend.AcquireAsync(request, CancellationToken.None).WithPatience();
+    }
+
+    private ServiceBackend Backend(ScriptedService service, int timeout) =>
+        new(new Uri(service.Address), apiKey: null, _messages.Add, TimeSpan.FromSeconds(timeout), TimeProvider.System);
+}

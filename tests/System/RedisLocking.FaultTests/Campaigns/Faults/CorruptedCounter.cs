@@ -1,0 +1,31 @@
+namespace RedisLocking.FaultTests.Campaigns.Faults;
+
+/// <summary>Deletes the fencing token counters, or first replaces them temporarily with a non-numeric value.</summary>
+internal sealed class CorruptedCounter : CampaignFault
+{
+    private readonly bool _isGarbage;
+
+    private CorruptedCounter(bool isGarbage) => _isGarbage = isGarbage;
+
+    public static CorruptedCounter Deleted { get; } = new(isGarbage: false);
+
+    public static CorruptedCounter Garbage { get; } = new(isGarbage: true);
+
+    public override string Name => _isGarbage ? "garbage in the counter" : "DEL of the counter";
+
+    public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
+    {
+        var length = RandomDuration(random, 100, 600);
+        var counters = (await environment.Servers.KeysAsync()).Where(key => key.StartsWith("locks:token", StringComparison.Ordinal)).ToList();
+        if (_isGarbage)
+        {
+            foreach (var counter in counters)
+                await (await environment.Servers.GetPrimaryAsync(counter)).CliAsync("SET", counter, "not a number");
+            await Task.Delay(length);
+        }
+
+        foreach (var counter in counters)
+            await (await environment.Servers.GetPrimaryAsync(counter)).CliAsync("DEL", counter);
+        return "redis";
+    }
+}

@@ -1,9 +1,0 @@
-using RedisLocking.FaultTests.Histories;
-
-namespace RedisLocking.FaultTests.Campaigns.Workers;
-
-/// <summary>Records the resource usage of a process: thread pool threads, timers, and managed heap bytes.</summary>
-internal sealed record Figures(TimeSpan At, string Process, int Threads, int Timers, long Heap) : HistoryEvent(At, Process)
-{
-    protected override string Says => FormattableString.Invariant($"{Threads} threads, {Timers} timers, {Heap / 1024.0 / 1024.0:0.0} MB");
-}

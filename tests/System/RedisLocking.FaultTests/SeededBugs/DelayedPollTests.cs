@@ -1,0 +1,61 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.FaultTests.SeededBugs;
+
+/// <summary>A poll that arrives after its waiter has timed out must not create a new queue entry.</summary>
+public sealed class DelayedPollTests
+{
+    private const string Queue = $"{SeededRun.Key}:queue";
+
+    // ARGV[4] and ARGV[5] of ask.lua.
+    private const string PollArguments = "$1\r\n0\r\n$4\r\n1000\r\n";
+
+    [Fact]
+    public async Task Checker_detects_a_delayed_poll_that_rejoins_the_queue()
+    {
+        var bug = new RequestRewriter(
+            "    return { 0, 0, 0 }\n  end\n  place = math.floor(tonumber(score))",
+            "    score = '1'\n  end\n  place = math.floor(tonumber(score))");
+
+        (await RunAsync(bug)).ShouldBe(["nothing is left in Redis"]);
+    }
+
+    [Fact]
+    public async Task Delayed_poll_causes_no_violation_with_the_unmodified_script() => (await RunAsync(bug: null)).ShouldBeEmpty();
+
+    private static async Task<IEnumerable<string>> RunAsync(RequestRewriter? bug)
+    {
+        await using var run = await SeededRun.StartAsync(TimeSpan.FromSeconds(30), bug);
+        await using var holder = run.OpenDirectly();
+        var lease = (await run.TryAcquireAsync("a", holder, TimeSpan.Zero))!;
+        DetainedRequest late;
+        await using (var waiter = run.OpenBehindNetwork())
+        {
+            var waiting = run.TryAcquireAsync("b", waiter, TimeSpan.FromSeconds(3));
+            await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 1, "the other caller is waiting");
+
+            // A waiter polls again when a keep-alive finds that the lock isn't marked as having waiters.
+            late = run.Network.DetainNextRequestContaining(PollArguments);
+            await run.Server.CliAsync("SET", SeededRun.Key, lease.LeaseId, "PX", "30000");
+            await late.Caught.WithPatience();
+            (await waiting).ShouldBeNull();
+
+            // Wait for the waiter to leave the queue. On a busy machine, the provider could otherwise close before it reconnects and leave its entry behind.
+            await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 0, "the waiter left the queue");
+        }
+
+        // Wait until Redis has seen the disconnect, so that it doesn't treat the new queue entry as belonging to a live process.
+        await Eventually.BecomesTrueAsync(async () => await CountOtherSubscribersAsync(run, lease) == 0, "the other provider has disconnected");
+        await late.DeliverAsync().WithPatience();
+        await run.ReleaseAsync(lease);
+        return await run.CheckHistoryAsync(expectNoKeys: true);
+    }
+
+    private static async Task<int> CountOtherSubscribersAsync(SeededRun run, ILockLease lease)
+    {
+        const string Channel = "locks:wake:";
+        var channels = await run.Server.CliAsync("PUBSUB", "CHANNELS", $"{Channel}*");
+        return channels.Texts.Select(channel => channel![Channel.Length..])
+            .Count(process => process != "forced" && !lease.LeaseId.Contains(process, StringComparison.Ordinal));
+    }
+}
