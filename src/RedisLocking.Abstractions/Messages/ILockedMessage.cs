@@ -1,11 +1,11 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A message that computes the name of its lock, for names that a template cannot express. Add a <see cref="LockedAttribute"/>
-/// without templates to set the policy or sharing: <c>[Locked(Policy = "patient")]</c>.
+/// Represents a message that computes its own lock name. Use it for names that a template can't express. To set the policy or share a held lock, add
+/// a <see cref="LockedAttribute"/> without templates: <c>[Locked(Policy = "patient")]</c>.
 /// </summary>
 public interface ILockedMessage
 {
-    /// <summary>The lock under which the message is handled. It is read once for each run.</summary>
+    /// <summary>Gets the name of the lock that is held while the message is handled. The property is read once each time the message is handled.</summary>
     LockName LockName { get; }
 }

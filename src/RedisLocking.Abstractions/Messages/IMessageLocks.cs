@@ -3,26 +3,26 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking;
 
 /// <summary>
-/// Gives <see cref="LockedAttribute"/> its effect in any pipeline. <c>AddRedisLocking</c>, <c>AddInMemoryLocking</c> and
-/// <c>AddTestLocking</c> register it.
+/// Runs message handlers under the locks that <see cref="LockedAttribute"/> specifies, in any pipeline. <c>AddRedisLocks</c>, <c>AddRedisLocking</c>,
+/// <c>AddInMemoryLocking</c>, and <c>AddTestLocking</c> register this service.
 /// </summary>
 public interface IMessageLocks
 {
-    private const string ReadsProperties = "The properties that a lock template names are found by reflection. If one was trimmed, the call throws.";
+    private const string ReadsProperties = "Lock templates read message properties by reflection. The call throws if a property was trimmed.";
 
     /// <summary>
-    /// Takes the locks that the message names, runs the work, and releases them. The work gets the lease from
-    /// <see cref="ILockLeaseAccessor"/>. If the message has no lock, the work just runs.
+    /// Acquires the locks that the message specifies, runs the work, and releases the locks. The work can get the lease from
+    /// <see cref="ILockLeaseAccessor"/>. If the message has no lock, the work runs without one.
     /// </summary>
-    /// <param name="message">Its type at run time has the <see cref="LockedAttribute"/>, or is an <see cref="ILockedMessage"/>.</param>
-    /// <param name="work">The rest of the pipeline. Its token is cancelled when the lease is lost.</param>
-    /// <param name="cancellationToken">Cancels the wait and the work.</param>
-    /// <exception cref="LockConflictException">Somebody else holds the lock.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer, and the policy is not to proceed.</exception>
-    /// <exception cref="LockLostException">The lease was lost, and either the work stopped because of it or the policy is to abort.</exception>
-    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a lock's name.</exception>
-    /// <exception cref="LockHeldByFlowException">The calling flow already holds the lock.</exception>
-    /// <exception cref="InvalidOperationException">The attribute is wrong. The text names the type and the reason.</exception>
+    /// <param name="message">The message. Its runtime type has a <see cref="LockedAttribute"/> or implements <see cref="ILockedMessage"/>.</param>
+    /// <param name="work">The rest of the pipeline. Its cancellation token is canceled when the lease is lost.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
+    /// <exception cref="LockConflictException">Another caller holds the lock.</exception>
+    /// <exception cref="LockUnavailableException">The lock store is unavailable, and the policy doesn't allow proceeding without the lock.</exception>
+    /// <exception cref="LockLostException">The lease was lost, and either the loss canceled the work or the policy is to abort.</exception>
+    /// <exception cref="LockTemplateValueException">A value in the message can't be used in a lock name.</exception>
+    /// <exception cref="LockHeldByFlowException">The calling async flow already holds the lock.</exception>
+    /// <exception cref="InvalidOperationException">The attribute is invalid. The exception message includes the type and the reason.</exception>
     [RequiresUnreferencedCode(ReadsProperties)]
     Task RunAsync(object message, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default);
 
@@ -32,18 +32,19 @@ public interface IMessageLocks
     Task<TResult> RunAsync<TResult>(object message, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Same as <see cref="RunAsync(object, Func{CancellationToken, Task}, CancellationToken)"/>, also for a message with an
-    /// <see cref="IFencedWork"/>. Its work runs in a guarded transaction, which is committed unless the work throws.
+    /// Acquires the locks that the message specifies, runs the work, and releases the locks. This overload also supports a message that has an
+    /// <see cref="IFencedWork"/> attribute. Its work runs in a fenced transaction, which is committed unless the work throws.
     /// </summary>
-    /// <param name="message">Its type at run time has the <see cref="LockedAttribute"/>, or is an <see cref="ILockedMessage"/>.</param>
-    /// <param name="scope">The scoped services that the handler gets.</param>
-    /// <param name="work">The rest of the pipeline. Its token is cancelled when the lease is lost.</param>
-    /// <param name="cancellationToken">Cancels the wait and the work.</param>
+    /// <param name="message">The message. Its runtime type has a <see cref="LockedAttribute"/> or implements <see cref="ILockedMessage"/>.</param>
+    /// <param name="scope">The scoped service provider that the handler uses.</param>
+    /// <param name="work">The rest of the pipeline. Its cancellation token is canceled when the lease is lost.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
     [RequiresUnreferencedCode(ReadsProperties)]
     Task RunAsync(object message, IServiceProvider scope, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="RunAsync(object, IServiceProvider, Func{CancellationToken, Task}, CancellationToken)"/>
     /// <returns>The result of the work.</returns>
     [RequiresUnreferencedCode(ReadsProperties)]
-    Task<TResult> RunAsync<TResult>(object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
+    Task<TResult> RunAsync<TResult>(
+        object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
 }

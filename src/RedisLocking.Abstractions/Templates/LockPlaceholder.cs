@@ -3,8 +3,8 @@ using System.ComponentModel;
 namespace RedisLocking;
 
 /// <summary>
-/// A place in a <see cref="LockTemplate"/> where a value is inserted: <c>{body:user.email|trim|lower}</c>. The adapter
-/// that supplies the values defines what the source and the path mean.
+/// Represents a position in a <see cref="LockTemplate"/> where a value is inserted, such as <c>{body:user.email|trim|lower}</c>. The adapter that
+/// supplies the values defines the meaning of the source and the path.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockPlaceholder
@@ -20,19 +20,19 @@ public sealed class LockPlaceholder
         _modifiers = functions;
     }
 
-    /// <summary>The text before the first colon (<c>body</c>). Null if there is no colon.</summary>
+    /// <summary>Gets the text before the first colon, such as <c>body</c>, or null if there's no colon.</summary>
     public string? Source { get; }
 
-    /// <summary>The path of the value in its source: <c>user.email</c>. Never empty.</summary>
+    /// <summary>Gets the path of the value within its source, such as <c>user.email</c>. The path is never empty.</summary>
     public string Path { get; }
 
-    /// <summary>The names of the modifiers, in the order in which they are applied.</summary>
+    /// <summary>Gets the names of the modifiers, in the order in which they're applied.</summary>
     public IReadOnlyList<string> Modifiers { get; }
 
-    /// <summary>The placeholder as it is written in the template, with its braces. Error messages use it.</summary>
+    /// <summary>Gets the placeholder as it's written in the template, including its braces.</summary>
     public string Text { get; }
 
-    /// <summary><see cref="Text"/>.</summary>
+    /// <summary>Returns <see cref="Text"/>.</summary>
     public override string ToString() => Text;
 
     internal string Apply(string value)

@@ -7,22 +7,22 @@ using RedisLocking.Templates.Formatting;
 
 namespace RedisLocking;
 
-// In its own file, because the analyzers compile the parser but not this part.
+// This part is in a separate file because the analyzers compile the parser but not the formatting code.
 public sealed partial class LockTemplate
 {
-    // A byte order mark in the wrong byte order. string.Normalize refuses it.
+    // A byte-swapped byte order mark, for which string.Normalize throws.
     private const char NoCharacter = '\uFFFE';
 
-    // At most 600 bytes, which leaves room for the hash.
+    // The length of the prefix that precedes the hash of a long name. It occupies at most 600 bytes, which leaves room for the hash.
     private const int KeptCharacters = 200;
 
     private static readonly SearchValues<char> Braces = SearchValues.Create("{}");
 
-    /// <summary>Creates the lock's name from the values.</summary>
-    /// <param name="values">One value for each of <see cref="Placeholders"/>, in the same order. Null if there is no value.</param>
+    /// <summary>Creates a lock name by inserting the values into the template.</summary>
+    /// <param name="values">One value for each item in <see cref="Placeholders"/>, in the same order. Use null for a missing value.</param>
     /// <exception cref="LockTemplateValueException">
-    /// A value is missing or only white space. After its modifiers are applied, a value contains a control character, a
-    /// brace or invalid Unicode. Or the name is longer than 1,024 bytes.
+    /// A value is missing or consists only of white space. Or, after its modifiers are applied, a value contains a control character, a brace, or
+    /// invalid Unicode. Or the name is longer than 1,024 bytes.
     /// </exception>
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
@@ -34,9 +34,9 @@ public sealed partial class LockTemplate
     }
 
     /// <summary>
-    /// Gives the same name as <see cref="Format"/>, and also has a name for the values that it refuses. Braces and control characters are
-    /// written as by <see cref="LockName.Format"/>, and invalid Unicode becomes U+FFFD. A name that is too long becomes its first 200
-    /// characters, <c>%%</c>, and the SHA-256 of all of it.
+    /// Creates the same name as <see cref="Format"/>, but also accepts values that are invalid or too long. Braces and control characters are escaped
+    /// as in <see cref="LockName.Format"/>, and invalid Unicode is replaced with U+FFFD. A name that is too long is replaced with its first 200
+    /// characters, <c>%%</c>, and the SHA-256 hash of the full name.
     /// </summary>
     /// <param name="values">One value for each of <see cref="Placeholders"/>, in the same order.</param>
     /// <exception cref="LockTemplateValueException">A value is missing or only white space.</exception>
@@ -48,7 +48,7 @@ public sealed partial class LockTemplate
         if (Fits(text))
             return new LockName(text);
 
-        // An escaped value never has two percent signs in a row, so no shorter value gets this name.
+        // An escaped value never contains two consecutive percent signs, so a shorter value can't produce this name.
         var kept = char.IsHighSurrogate(text[KeptCharacters - 1]) ? KeptCharacters - 1 : KeptCharacters;
         return new LockName($"{text.AsSpan(0, kept)}%%{HashFullName(modified)}");
     }
@@ -61,7 +61,10 @@ public sealed partial class LockTemplate
 
     private static string Usable(LockPlaceholder placeholder, string value)
     {
-        var usable = IsUnicode(value) ? placeholder.Apply(value) : throw new LockTemplateValueException(placeholder, "is not valid Unicode");
+        if (!IsUnicode(value))
+            throw new LockTemplateValueException(placeholder, "is not valid Unicode");
+
+        var usable = placeholder.Apply(value);
         foreach (var character in usable)
         {
             if (char.IsControl(character))

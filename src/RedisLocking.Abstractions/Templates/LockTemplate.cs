@@ -5,8 +5,8 @@ using RedisLocking.Templates;
 namespace RedisLocking;
 
 /// <summary>
-/// The pattern of a lock's name, with placeholders for values: <c>register:{body:email|trim|lower}</c>. Immutable and
-/// safe to share. Parse it once and format it for every request.
+/// Represents a pattern for lock names that contains placeholders for values, such as <c>register:{body:email|trim|lower}</c>. Instances are
+/// immutable and thread-safe. Parse a template once, and format it for each request.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -21,7 +21,7 @@ namespace RedisLocking;
 /// </para>
 /// <para>
 /// Values are escaped as in <see cref="LockName.Format"/>, so different lists of values never produce the same name. For
-/// this reason, one of <c>: / | , ; = &amp; # ?</c> must stand between two placeholders.
+/// this reason, one of <c>: / | , ; = &amp; # ?</c> must appear between two placeholders.
 /// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -40,16 +40,16 @@ public sealed partial class LockTemplate
         Placeholders = Array.AsReadOnly(placeholders);
     }
 
-    /// <summary>The text of the template.</summary>
+    /// <summary>Gets the text of the template.</summary>
     public string Text { get; }
 
-    /// <summary>The placeholders in the order of the template. Each needs one value.</summary>
+    /// <summary>Gets the placeholders in the order in which they appear in the template. Each one requires a value.</summary>
     public IReadOnlyList<LockPlaceholder> Placeholders { get; }
 
     /// <summary>Parses a template.</summary>
     /// <exception cref="FormatException">
     /// The template is empty or too long, a brace or a placeholder is not closed or is empty, a modifier is unknown, or
-    /// two placeholders have no separator between them. The message quotes the template, gives the position, and says
+    /// two placeholders have no separator between them. The message quotes the template, gives the position, and describes
     /// what is allowed.
     /// </exception>
     public static LockTemplate Parse(string text)
@@ -58,13 +58,13 @@ public sealed partial class LockTemplate
         return TemplateParser.Parse(text, out var template) is { } mistake ? throw new FormatException(mistake) : template!;
     }
 
-    /// <summary>Parses a template. Returns false if it is invalid. <see cref="Parse"/> says why it is invalid.</summary>
+    /// <summary>Attempts to parse a template, and returns false if it's invalid. To get the reason, call <see cref="Parse"/>.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, [NotNullWhen(true)] out LockTemplate? template)
     {
         template = null;
         return text is not null && TemplateParser.Parse(text, out template) is null;
     }
 
-    /// <summary><see cref="Text"/>.</summary>
+    /// <summary>Returns <see cref="Text"/>.</summary>
     public override string ToString() => Text;
 }

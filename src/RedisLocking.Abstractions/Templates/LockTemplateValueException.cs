@@ -1,14 +1,14 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A value cannot be part of a lock's name: it is missing, empty or too long, or contains an invalid character. You may
-/// show the message to the sender of the value, because it contains the placeholder and the rule, but never the value.
+/// The exception that is thrown when a value can't be used in a lock name because it's missing, empty, or too long, or contains an invalid character.
+/// The message is safe to show to the client: it includes the placeholder and the violated rule, but never the value.
 /// </summary>
 public sealed class LockTemplateValueException : ArgumentException
 {
-    /// <summary>Creates the exception.</summary>
-    /// <param name="placeholder">The placeholder of the value.</param>
-    /// <param name="rule">The broken rule, as the end of a sentence that begins with the value: <c>is missing or empty</c>.</param>
+    /// <summary>Initializes a new instance of the <see cref="LockTemplateValueException"/> class.</summary>
+    /// <param name="placeholder">The placeholder whose value is invalid.</param>
+    /// <param name="rule">The violated rule, phrased as the end of a sentence whose subject is the value, such as <c>is missing or empty</c>.</param>
     public LockTemplateValueException(LockPlaceholder placeholder, string rule)
         : base($"The value of {placeholder?.Text} {rule}.")
     {
@@ -16,6 +16,6 @@ public sealed class LockTemplateValueException : ArgumentException
         Placeholder = placeholder;
     }
 
-    /// <summary>The placeholder of the value.</summary>
+    /// <summary>Gets the placeholder whose value is invalid.</summary>
     public LockPlaceholder Placeholder { get; }
 }

@@ -3,7 +3,7 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Templates;
 
-/// <summary>Parses a template from left to right and stops at the first mistake.</summary>
+/// <summary>Parses a template from left to right and stops at the first error.</summary>
 internal sealed class TemplateParser
 {
     private readonly string _text;
@@ -14,7 +14,7 @@ internal sealed class TemplateParser
 
     private TemplateParser(string text) => _text = text;
 
-    /// <summary>Returns null and a template, or a sentence that quotes the text and describes the mistake.</summary>
+    /// <summary>Returns null if the template is valid. Otherwise, returns an error message that quotes the template.</summary>
     public static string? Parse(string text, out LockTemplate? template)
     {
         var parser = new TemplateParser(text);
@@ -61,12 +61,15 @@ internal sealed class TemplateParser
             return null;
         }
 
-        return character == '{' ? ReadPlaceholder() : $"has a '}}' at index {_position} that closes nothing; a brace of the name itself is written '}}}}'.";
+        return character == '{'
+            ? ReadPlaceholder()
+            : $"has a '}}' at index {_position} that closes nothing; a brace of the name itself is written '}}}}'.";
     }
 
     private string? ReadPlaceholder()
     {
-        var (open, close) = (_position, _text.AsSpan(_position + 1).IndexOfAny('{', '}') + _position + 1);
+        var open = _position;
+        var close = _text.AsSpan(open + 1).IndexOfAny('{', '}') + open + 1;
         if (close == open || _text[close] == '{')
             return $"has a '{{' at index {open} that is not closed; a brace of the name itself is written '{{{{'.";
 

@@ -4,19 +4,19 @@ using RedisLocking.AspNetCore.Fencing;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Adds the check of fencing tokens to the pipeline.</summary>
+/// <summary>Provides extension methods that add fencing token validation to the request pipeline.</summary>
 public static class FencingApplicationBuilderExtensions
 {
     /// <summary>
-    /// Answers a request with 412 if its <c>Fencing-Token</c> is smaller than an earlier one for the same
-    /// <c>Fencing-Resource</c>. Without that header, the path is the resource. Requests without a token are accepted, except at
-    /// endpoints with <c>RequireFencingToken</c>.
+    /// Adds middleware that returns 412 if a request's <c>Fencing-Token</c> is lower than that of a previous request for the same
+    /// <c>Fencing-Resource</c>. If the resource header is absent, the path identifies the resource. Requests without a token are accepted, except by
+    /// endpoints that use <c>RequireFencingToken</c>.
     /// </summary>
-    /// <param name="app">The pipeline.</param>
+    /// <param name="app">The application builder.</param>
     /// <remarks>
-    /// Use it for calls between services that trust each other, and after authorization: a client that sends a very large token
-    /// blocks all others. The tokens are kept by the registered <see cref="IFencingTokenStore"/>, or by this process for about
-    /// 100,000 resources.
+    /// Use this middleware only for calls between trusted services, and add it after authorization, because a client that sends a very large token
+    /// blocks all other clients. Tokens are stored in the registered <see cref="IFencingTokenStore"/>. If none is registered, the process stores the
+    /// tokens of about 100,000 resources in memory.
     /// </remarks>
     public static IApplicationBuilder UseFencingTokens(this IApplicationBuilder app)
     {

@@ -4,10 +4,10 @@ using RedisLocking.AspNetCore.Fencing;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Fencing tokens for endpoints and groups of them.</summary>
+/// <summary>Provides extension methods that require fencing tokens on endpoints and route groups.</summary>
 public static class FencingEndpointConventionBuilderExtensions
 {
-    /// <summary>Answers a request without a <c>Fencing-Token</c> with 428. Needs <c>app.UseFencingTokens()</c>.</summary>
+    /// <summary>Rejects requests that have no <c>Fencing-Token</c> header with status code 428. Requires <c>app.UseFencingTokens()</c>.</summary>
     /// <param name="builder">The endpoint or group.</param>
     public static TBuilder RequireFencingToken<TBuilder>(this TBuilder builder)
         where TBuilder : IEndpointConventionBuilder
@@ -28,6 +28,7 @@ public static class FencingEndpointConventionBuilderExtensions
         if (!context.Request.Headers.ContainsKey(FencingHeaders.Token))
             return FencingAnswers.MissingAsync(context);
         throw new InvalidOperationException(
-            $"The endpoint '{context.GetEndpoint()?.DisplayName}' requires a fencing token, but the middleware that checks tokens did not run. Call app.UseFencingTokens() before the endpoints.");
+            $"The endpoint '{context.GetEndpoint()?.DisplayName}' requires a fencing token, but the middleware that checks tokens did not run. "
+            + "Call app.UseFencingTokens() before the endpoints.");
     }
 }

@@ -1,4 +1,4 @@
 namespace RedisLocking.AspNetCore.Fencing;
 
-/// <summary>The checked fencing token of a request.</summary>
+/// <summary>Contains the validated fencing token of a request.</summary>
 internal sealed record FencingTokenFeature(FencingToken Token, string Resource) : IFencingTokenFeature;

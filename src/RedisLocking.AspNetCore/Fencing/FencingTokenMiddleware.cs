@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Fencing;
 
-/// <summary>Refuses requests with a smaller token than an earlier one for the same resource.</summary>
+/// <summary>Rejects a request if its fencing token is lower than a previous token for the same resource.</summary>
 internal sealed class FencingTokenMiddleware(RequestDelegate next, IFencingTokenStore store)
 {
     public Task InvokeAsync(HttpContext context) =>
@@ -11,7 +11,8 @@ internal sealed class FencingTokenMiddleware(RequestDelegate next, IFencingToken
 
     private async Task InvokeCheckedAsync(HttpContext context)
     {
-        var (tokens, resources) = (context.Request.Headers[FencingHeaders.Token], context.Request.Headers[FencingHeaders.Resource]);
+        var tokens = context.Request.Headers[FencingHeaders.Token];
+        var resources = context.Request.Headers[FencingHeaders.Resource];
         if (tokens.Count != 1 || resources.Count > 1 || !FencingToken.TryParse(tokens[0], CultureInfo.InvariantCulture, out var token))
         {
             await FencingAnswers.UnreadableAsync(context).ConfigureAwait(false);

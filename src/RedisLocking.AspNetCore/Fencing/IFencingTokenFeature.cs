@@ -1,15 +1,15 @@
 namespace RedisLocking;
 
 /// <summary>
-/// The fencing token of a request. <c>HttpContext.Features.Get&lt;IFencingTokenFeature&gt;()</c> returns it, or null if the
-/// request has none. The handler should store the token with its data, and refuse a smaller one in the same transaction,
-/// because a later request may overtake this one after the middleware's check.
+/// Provides the fencing token of a request. <c>HttpContext.Features.Get&lt;IFencingTokenFeature&gt;()</c> returns null if the request has no token. A
+/// newer request can overtake this one after the middleware's check, so the handler should store the token with its data and reject a lower token in
+/// the same transaction.
 /// </summary>
 public interface IFencingTokenFeature
 {
-    /// <summary>The token.</summary>
+    /// <summary>Gets the fencing token.</summary>
     FencingToken Token { get; }
 
-    /// <summary>The resource that the token belongs to: the request's <c>Fencing-Resource</c>, or its path without that header.</summary>
+    /// <summary>Gets the resource that the token applies to: the <c>Fencing-Resource</c> header, or the path if the header is absent.</summary>
     string Resource { get; }
 }

@@ -1,13 +1,12 @@
 namespace RedisLocking.AspNetCore.Fencing;
 
 /// <summary>
-/// Keeps the greatest token of each resource in memory. If there are too many, it removes those with the smallest tokens,
-/// which are the oldest. Afterwards it refuses tokens of unknown resources up to the greatest removed one, so a removal never
-/// lets an outdated token pass.
+/// Stores the highest fencing token of each resource in memory. When the capacity is exceeded, the resources with the lowest (oldest) tokens are
+/// evicted. For an unknown resource, tokens up to the highest evicted token are then rejected, so eviction never lets a stale token through.
 /// </summary>
 internal sealed class SeenTokens(int most = SeenTokens.MostResources) : IFencingTokenStore
 {
-    // About 20 MB with resources of 64 characters.
+    // Uses about 20 MB if resource names have 64 characters.
     private const int MostResources = 100_000;
 
     private readonly Lock _gate = new();
@@ -22,7 +21,8 @@ internal sealed class SeenTokens(int most = SeenTokens.MostResources) : IFencing
 
     private bool TryAdvance(string resource, FencingToken token)
     {
-        if (_greatest.TryGetValue(resource, out var seen) ? token < seen : token <= _forgotten)
+        var isStale = _greatest.TryGetValue(resource, out var seen) ? token < seen : token <= _forgotten;
+        if (isStale)
             return false;
 
         _greatest[resource] = token;

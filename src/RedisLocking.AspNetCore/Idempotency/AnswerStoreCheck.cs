@@ -6,27 +6,31 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Warns of answers that no repeated request will find.</summary>
-internal sealed class AnswerStoreCheck(IServiceCollection registrations, IServiceProvider services, ILogger<AnswerStoreCheck> logger, TimeProvider? time = null)
+/// <summary>Logs a warning at startup if responses are stored where duplicate requests won't find them.</summary>
+internal sealed class AnswerStoreCheck(
+    IServiceCollection registrations, IServiceProvider services, ILogger<AnswerStoreCheck> logger, TimeProvider? time = null)
 {
     private static readonly byte[] MarkVersion = [1];
 
-    /// <param name="application">The name that keeps the answers apart from those of other applications.</param>
+    /// <param name="application">The name that separates this application's stored responses from other applications' responses.</param>
     public void Run(string application)
     {
         if (BuildTime.IsNow)
             return;
 
-        // Endpoints can commit answers to a store that is registered only by its class.
-        var unread = registrations.Select(static service => service.ServiceType).FirstOrDefault(static type => type.IsClass && type.IsAssignableTo(typeof(IAnswerStore)));
+        // If a store is registered only as its concrete class, endpoints can commit responses to it, but the middleware never reads them.
+        var unread = registrations
+            .Select(static service => service.ServiceType)
+            .FirstOrDefault(static type => type.IsClass && type.IsAssignableTo(typeof(IAnswerStore)));
         if (unread is not null && services.GetService<IAnswerStore>() is { } used && IsOfProvider(used))
             logger.StoreUnread(unread.Name);
 
-        // The start does not wait for Redis.
+        // Run in the background so that startup doesn't wait for Redis.
         _ = Task.Run(() => CompareWithLastStartAsync(new LockName($"idempotency:{new RecordKey($"elsewhere {application}").Place}")));
     }
 
-    // An application that keeps its answers elsewhere leaves a mark in Redis, because it cannot ask that store once it has removed it.
+    // An application that stores its responses outside Redis leaves a marker in Redis. The marker reveals that the store was later removed, when the
+    // store itself can no longer be queried.
     private async Task CompareWithLastStartAsync(LockName mark)
     {
         try
@@ -49,6 +53,6 @@ internal sealed class AnswerStoreCheck(IServiceCollection registrations, IServic
         }
     }
 
-    // A store of the application may wrap the one that seems unread.
+    // Only a built-in store is known not to read the other store. A custom store might wrap it.
     private static bool IsOfProvider(IAnswerStore store) => store.GetType().Assembly.GetName().Name is "RedisLocking" or "RedisLocking.InMemory";
 }

@@ -4,14 +4,14 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Identifies the caller of a request, whose keys are kept apart from those of others.</summary>
+/// <summary>Identifies the caller of a request, so that idempotency keys are scoped to each caller.</summary>
 internal sealed class Callers(IOptions<IdempotencyOptions> options)
 {
     private const string Anonymous = "";
 
     private readonly Func<HttpContext, string>? _own = options.Value.Caller;
 
-    /// <exception cref="InvalidOperationException">The user is signed in, but has neither an id nor a name.</exception>
+    /// <exception cref="InvalidOperationException">The user is authenticated, but has neither an ID nor a name.</exception>
     public string Of(HttpContext context)
     {
         if (_own is not null)
@@ -21,7 +21,7 @@ internal sealed class Callers(IOptions<IdempotencyOptions> options)
         if (!user.Identities.Any(static identity => identity.IsAuthenticated))
             return Anonymous;
 
-        // JWT handlers rename 'sub' unless they are told not to. Ids of two issuers are two callers.
+        // JWT handlers map 'sub' to the name identifier by default. The same ID from two issuers identifies two different callers.
         var id = user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier);
         if (id is not null)
             return $"id {id.Issuer.Length}:{id.Issuer}{id.Value}";

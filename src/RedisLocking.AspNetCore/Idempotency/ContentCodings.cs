@@ -4,25 +4,27 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Handles answers that middleware further in has compressed for the first request.</summary>
+/// <summary>Handles stored responses that inner middleware compressed for the first request.</summary>
 internal static class ContentCodings
 {
-    /// <summary>Returns the answer in a coding that the client accepts, or null if there is none.</summary>
+    /// <summary>Returns the response in an encoding that the client accepts, or null if that isn't possible.</summary>
     public static KeptAnswer? ForClient(KeptAnswer answer, HttpRequest request)
     {
         if (answer.Header(HeaderNames.ContentEncoding) is not { } coding)
             return answer;
 
         var accepted = request.GetTypedHeaders().AcceptEncoding;
-        var choice = accepted.FirstOrDefault(one => one.Value.Equals(coding, StringComparison.OrdinalIgnoreCase)) ?? accepted.FirstOrDefault(one => one.Value == "*");
+        var choice = accepted.FirstOrDefault(one => one.Value.Equals(coding, StringComparison.OrdinalIgnoreCase))
+            ?? accepted.FirstOrDefault(one => one.Value == "*");
         if (choice is { Quality: null or > 0 })
             return answer;
 
-        // By RFC 9110, a request without the header accepts every coding. Few such clients can decode one.
+        // According to RFC 9110, a request without the header accepts every encoding. Few such clients can decompress, so prefer the decoded
+        // response.
         return Decode(answer) ?? (request.Headers.ContainsKey(HeaderNames.AcceptEncoding) ? null : answer);
     }
 
-    /// <summary>Returns the answer without a coding, or null if its coding is unknown or its body is not valid.</summary>
+    /// <summary>Returns the decoded response, or null if its encoding is unknown or its body is invalid.</summary>
     public static KeptAnswer? Decode(KeptAnswer answer)
     {
         if (answer.Header(HeaderNames.ContentEncoding) is not { } coding)

@@ -10,7 +10,7 @@ internal static class ControllerResults
 {
     public static IResult ToResult(IActionResult result) => new OfController(result);
 
-    /// <summary>A result that was not captured is returned as it came, so that the filters of its controller see it.</summary>
+    /// <summary>Converts a result for use in a controller. A result that wasn't captured is unwrapped, so that the controller's filters see it.</summary>
     public static async Task<ActionResult> ToActionResultAsync(Task<IResult> pending)
     {
         var result = await pending.ConfigureAwait(false);
@@ -20,7 +20,8 @@ internal static class ControllerResults
     private sealed record OfController(IActionResult Result) : IResult
     {
         public Task ExecuteAsync(HttpContext httpContext) =>
-            Result.ExecuteResultAsync(new ActionContext(httpContext, httpContext.GetRouteData(), httpContext.GetEndpoint()?.Metadata.GetMetadata<ActionDescriptor>() ?? new()));
+            Result.ExecuteResultAsync(new ActionContext(
+                httpContext, httpContext.GetRouteData(), httpContext.GetEndpoint()?.Metadata.GetMetadata<ActionDescriptor>() ?? new()));
     }
 
     private sealed class ForController(IResult result) : ActionResult

@@ -8,8 +8,8 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Tells a running request when its handler begins, so that an earlier refusal is not kept. For controllers and pages, it is the last
-/// filter. A framework that shows its arguments calls it too. For other endpoints it runs directly before the endpoint.
+/// Notifies a running request when its handler starts, so that a rejection before that point isn't stored. For controllers and pages, this is the
+/// last filter. Frameworks that expose their handler arguments also call it. For other endpoints, it runs immediately before the endpoint.
 /// </summary>
 internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
@@ -20,10 +20,11 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     /// <inheritdoc cref="PendingAnswer.BeginHandlerAsync"/>
     public static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);
 
-    /// <summary>Returns what runs the endpoint, and reports the start of its handler.</summary>
+    /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
     public static RequestDelegate Watch(Endpoint endpoint, RequestDelegate run) => IsReported(endpoint) ? run : async context =>
     {
-        // The endpoint would refuse this request, but "at most once" cannot take its record back then.
+        // Reject an invalid antiforgery token here. The endpoint would also reject it, but only after the AtMostOnce record is written, which can't
+        // be undone.
         if (PendingAnswer.Of(context) is { Policy.AtMostOnce: true } && HasWrongToken(context))
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
         else if (await BeginAsync(context).ConfigureAwait(false))
@@ -31,13 +32,15 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     };
 
     /// <summary>
-    /// Whether the endpoint itself has refused the request for its headers, before it called the handler. In doubt it has not, because
-    /// the handler must not run twice. A refusal for the path or the body needs no care, because a repeated request would get it again.
+    /// Returns whether the endpoint rejected the request because of its headers, before it called the handler. If that's uncertain, the result is
+    /// false, because the handler must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be
+    /// rejected too.
     /// </summary>
     public static bool WasPrevented(HttpContext context, Endpoint endpoint, KeptAnswer answer) => !IsReported(endpoint) && answer switch
     {
         { Status: StatusCodes.Status400BadRequest } => HasWrongToken(context) || (answer.Body is { IsEmpty: true } && LacksHeader(context.Request, endpoint)),
-        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } => context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
+        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
+            context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
         _ => false,
     };
 
@@ -62,5 +65,7 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     private static bool LacksHeader(HttpRequest request, Endpoint endpoint) =>
         endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>().Any(parameter =>
             parameter is { IsOptional: false, ParameterInfo.ParameterType.IsArray: false }
-            && parameter.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromHeaderMetadata>().Any(header => !request.Headers.ContainsKey(header.Name ?? parameter.Name)));
+            && parameter.ParameterInfo.GetCustomAttributes(inherit: true)
+                .OfType<IFromHeaderMetadata>()
+                .Any(header => !request.Headers.ContainsKey(header.Name ?? parameter.Name)));
 }

@@ -7,17 +7,18 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Adds the middleware for idempotent endpoints to the pipeline.</summary>
+/// <summary>Provides extension methods that add the idempotency middleware to the request pipeline.</summary>
 public static class IdempotencyApplicationBuilderExtensions
 {
     /// <summary>
-    /// Answers repeated requests to <see cref="IdempotentAttribute"/> endpoints. Call it after routing, authentication and authorization, and before
-    /// <c>UseLocking</c>, so that a repeated request takes no other lock. <c>UseAntiforgery</c> and <c>UseRequestTimeouts</c> also belong after it.
+    /// Adds middleware that replays stored responses for duplicate requests to <see cref="IdempotentAttribute"/> endpoints. Call it after routing,
+    /// authentication, and authorization. Call it before <c>UseLocking</c>, so that a duplicate request acquires no other lock, and before
+    /// <c>UseAntiforgery</c> and <c>UseRequestTimeouts</c>.
     /// </summary>
-    /// <param name="app">The pipeline.</param>
+    /// <param name="app">The application builder.</param>
     /// <remarks>
-    /// After <c>AddRedisLocks</c>, it is needed only if later middleware must not run for a repeated request. After <c>AddIdempotency</c>,
-    /// an idempotent endpoint refuses to run without it.
+    /// With <c>AddRedisLocks</c>, this call is needed only if later middleware must not run for a duplicate request. With <c>AddIdempotency</c>, an
+    /// idempotent endpoint doesn't run without it.
     /// </remarks>
     /// <exception cref="InvalidOperationException">
     /// <c>AddRedisLocks</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.
@@ -32,11 +33,11 @@ public static class IdempotencyApplicationBuilderExtensions
 
         return app.Use(next =>
         {
-            // When the pipeline is built, all endpoints are mapped and the server does not listen yet.
+            // When the pipeline is built, all endpoints are mapped, but the web server isn't listening yet.
             if (services.GetService<EndpointDataSource>() is { } endpoints)
                 idempotent.Check(endpoints.Endpoints);
 
-            // The start must not wait for the application's own Redis client. The first idempotent request does that.
+            // Startup must not wait for an application-managed Redis client. If it isn't ready, the first idempotent request creates the middleware.
             RequestDelegate? created = null;
             ProviderCreation.IfReady(services, () => created = Create());
             return created ?? (context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null

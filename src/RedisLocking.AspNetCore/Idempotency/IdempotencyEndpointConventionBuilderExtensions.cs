@@ -5,7 +5,10 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Idempotency for endpoints and groups of them. The last setting applies, and an endpoint's own comes after its group's.</summary>
+/// <summary>
+/// Provides extension methods that configure idempotency for endpoints and route groups. The last setting applies, so an endpoint's setting overrides
+/// its group's setting.
+/// </summary>
 public static class IdempotencyEndpointConventionBuilderExtensions
 {
     /// <summary>Runs a request once for each <c>Idempotency-Key</c>, as <see cref="IdempotentAttribute"/> does.</summary>
@@ -15,7 +18,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         where TBuilder : IEndpointConventionBuilder =>
         builder.RequireIdempotency(new IdempotentAttribute { Policy = policy });
 
-    /// <summary>Same as <see cref="RequireIdempotency{TBuilder}(TBuilder, string?)"/>, with a policy of its own.</summary>
+    /// <summary>Runs a request once for each <c>Idempotency-Key</c>, using the specified policy instead of a named one.</summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="policy">The policy.</param>
     public static TBuilder RequireIdempotency<TBuilder>(this TBuilder builder, IdempotencyPolicy policy)
@@ -28,7 +31,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         return builder;
     }
 
-    /// <summary>Same as <see cref="RequireIdempotency{TBuilder}(TBuilder, string?)"/>, with all settings of the attribute.</summary>
+    /// <summary>Runs a request once for each <c>Idempotency-Key</c>, using the settings of the specified attribute.</summary>
     public static TBuilder RequireIdempotency<TBuilder>(this TBuilder builder, IdempotentAttribute idempotent)
         where TBuilder : IEndpointConventionBuilder
     {
@@ -39,7 +42,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         return builder;
     }
 
-    /// <summary>The endpoint ignores the <c>Idempotency-Key</c>, although its group does not, as with <see cref="DisableIdempotencyAttribute"/>.</summary>
+    /// <summary>Disables idempotency for an endpoint whose group enables it, as <see cref="DisableIdempotencyAttribute"/> does.</summary>
     public static TBuilder DisableIdempotency<TBuilder>(this TBuilder builder)
         where TBuilder : IEndpointConventionBuilder
     {

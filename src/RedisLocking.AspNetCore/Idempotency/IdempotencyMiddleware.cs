@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Rejections;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Runs the first request of an idempotency key, and answers the others in place of the endpoint.</summary>
+/// <summary>Runs the first request with an idempotency key, and responds to duplicate requests without running the endpoint.</summary>
 internal sealed class IdempotencyMiddleware(
     RequestDelegate next,
     IdempotentEndpoints endpoints,
@@ -26,10 +26,13 @@ internal sealed class IdempotencyMiddleware(
     private static readonly UnusableRequest WithOtherCoding = new(
         StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request.");
 
-    /// <summary>Whether it runs directly around the endpoint. All other middleware, such as that of request timeouts, then comes before it.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether this middleware directly wraps the endpoint. If it does, all other middleware, such as the request
+    /// timeouts middleware, runs before it.
+    /// </summary>
     public bool IsInnermost { get; set; }
 
-    // Other endpoints pay for two look-ups, and for no async frame.
+    // For other endpoints, this costs two lookups and no async state machine.
     public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
 
     public Task RunAsync(HttpContext context, Endpoint endpoint)
@@ -41,9 +44,10 @@ internal sealed class IdempotencyMiddleware(
         var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
         if (mayHaveKey)
             idempotent.HeaderNeverSent?.TryTake();
-        return !IdempotentEndpoint.Includes(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context) ? RunWithoutKeyAsync(context)
-            : mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent)
-            : RunWithoutValueAsync(context, idempotent);
+        if (!IdempotentEndpoint.Includes(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context))
+            return RunWithoutKeyAsync(context);
+
+        return mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent) : RunWithoutValueAsync(context, idempotent);
     }
 
     private Task RunWithoutKeyAsync(HttpContext context)
@@ -84,7 +88,7 @@ internal sealed class IdempotencyMiddleware(
         }
     }
 
-    // With a wrong placeholder, no request would ever have a key.
+    // Log a warning if such a request succeeds, because with an incorrect placeholder, no request would ever have a key.
     private async Task RunWithoutValueAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         await RunWithoutKeyAsync(context).ConfigureAwait(false);
@@ -99,7 +103,8 @@ internal sealed class IdempotencyMiddleware(
 
     private async Task RunOrAnswerAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
     {
-        var (tags, policy) = (endpoint.Tags, endpoint.Policy);
+        var tags = endpoint.Tags;
+        var policy = endpoint.Policy;
         ILockLease? lease;
         Verdict verdict;
         try
@@ -141,18 +146,18 @@ internal sealed class IdempotencyMiddleware(
             return;
         }
 
-        // A stored answer can be read without the lock. After any other verdict, the client's next request may need it.
+        // A stored response can be read without the lock. After any other verdict, the client's next request might need the lock.
         var release = lease is null ? Task.CompletedTask : run.ReleaseAsync(lease, tags);
         if (verdict is not Verdict.Replay)
             await release.ConfigureAwait(false);
         await AnswerAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 
-    // An endpoint that routing did not choose has no guard, which would report the start of its handler.
+    // An endpoint that wasn't selected by routing has no guard to report the start of its handler.
     private RequestDelegate WithHandlerStart(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStart.Watch(endpoint, next) : next;
 
-    /// <summary>Takes the lock of the key, and begins the request under it. Without the lock, it only reads the records.</summary>
+    /// <summary>Acquires the key's lock and records the start of the request. If the lock isn't acquired, only reads the records.</summary>
     private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
         var records = new RequestRecords(answers, request, endpoint.Policy.KeepFor);
@@ -172,7 +177,7 @@ internal sealed class IdempotencyMiddleware(
         }
     }
 
-    /// <summary>Answers a request that does not run.</summary>
+    /// <summary>Responds to a request without running the endpoint.</summary>
     private Task AnswerAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
     {
         var replay = verdict is Verdict.Replay { Answer: { Body: not null } kept } ? ContentCodings.ForClient(kept, context.Request) : null;
@@ -200,7 +205,7 @@ internal sealed class IdempotencyMiddleware(
         return KeptAnswer.SendBodyAsync(context, answer.Body!.Value);
     }
 
-    /// <summary>Returns null if the request has no key that can be used.</summary>
+    /// <summary>Reads the request, or returns null if it has no valid key.</summary>
     private async ValueTask<IdempotentRequest?> ReadAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         var key = endpoint.Key is null

@@ -2,13 +2,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking;
 
-/// <summary>The policies of idempotent endpoints, and who their callers are.</summary>
+/// <summary>Provides options for idempotent endpoints, including their policies and how callers are identified.</summary>
 public sealed class IdempotencyOptions
 {
     private readonly Dictionary<string, IdempotencyPolicy> _policies = new(StringComparer.Ordinal);
 
-    /// <summary>The policy used when none is named.</summary>
-    /// <value>Default: a policy with its default values. Under <c>AddRedisLocks</c>, it requires no key, waits 30 s, and accepts 30 MB.</value>
+    /// <summary>Gets or sets the policy that is used when an endpoint doesn't specify one.</summary>
+    /// <value>The default is a policy with default values. With <c>AddRedisLocks</c>, it doesn't require a key, waits 30 seconds, and accepts 30 MB.</value>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public IdempotencyPolicy DefaultPolicy
     {
@@ -21,23 +21,27 @@ public sealed class IdempotencyOptions
     } = new();
 
     /// <summary>
-    /// Identifies the caller of a request. A key belongs to its caller, so two callers can use the same key without seeing each other's answers.
+    /// Gets or sets a function that identifies the caller of a request. Keys are scoped to the caller, so two callers can use the same key without
+    /// receiving each other's responses.
     /// </summary>
     /// <value>
-    /// Default: null, which uses the claim <c>sub</c> or the name identifier, otherwise the name. All anonymous callers are one caller. A multi-tenant
-    /// application can add its tenant here.
+    /// The default is null, which uses the <c>sub</c> claim, the name identifier claim, or the user name, in that order. All anonymous callers are
+    /// treated as one caller. A multitenant application can include the tenant in the result.
     /// </value>
     public Func<HttpContext, string>? Caller { get; set; }
 
-    /// <summary>Keeps the answers of this application apart from those of others that use the same store, routes and keys.</summary>
+    /// <summary>
+    /// Gets or sets the name that separates this application's stored responses from the responses of other applications that use the same store,
+    /// routes, and keys.
+    /// </summary>
     /// <value>
-    /// Default: null, which uses the host's <c>ApplicationName</c>, usually the name of the entry assembly. Set it to the old name if you
-    /// rename the application, or repeated requests run again.
+    /// The default is null, which uses the host's <c>ApplicationName</c>, usually the name of the entry assembly. If you rename the application, set
+    /// this property to the old name. Otherwise, duplicate requests run again.
     /// </value>
     public string? Application { get; set; }
 
-    /// <summary>Adds a named policy, for <see cref="IdempotentAttribute.Policy"/>.</summary>
-    /// <param name="name">The name. It must not be empty. Case matters.</param>
+    /// <summary>Adds a named policy that <see cref="IdempotentAttribute.Policy"/> can refer to.</summary>
+    /// <param name="name">The case-sensitive name of the policy. It must not be empty.</param>
     /// <param name="policy">The policy.</param>
     /// <returns>These options, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is empty, or a policy with this name already exists.</exception>
@@ -51,16 +55,27 @@ public sealed class IdempotencyOptions
     /// <exception cref="ArgumentException">There is no policy with this name, or a value of the attribute is out of range.</exception>
     internal IdempotencyPolicy For(IdempotentAttribute attribute)
     {
-        var policy = attribute.Policy is null ? DefaultPolicy
-            : _policies.TryGetValue(attribute.Policy, out var named) ? named
-            : throw new ArgumentException($"There is no idempotency policy '{attribute.Policy}'; {(_policies.Count == 0 ? "none is named" : $"named are '{string.Join("', '", _policies.Keys.Order(StringComparer.Ordinal))}'")}.");
+        var policy = attribute.Policy is null ? DefaultPolicy : GetNamedPolicy(attribute.Policy);
         if (attribute.ExplicitWait is < -1)
-            throw new ArgumentException($"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, or -1 to wait until the first request ends; it is {attribute.ExplicitWait}.");
+        {
+            throw new ArgumentException(
+                $"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, "
+                + $"or -1 to wait until the first request completes; it is {attribute.ExplicitWait}.");
+        }
         return policy with
         {
             Key = attribute.Key ?? policy.Key,
             RequireKey = attribute.ExplicitRequireKey ?? policy.RequireKey,
             Wait = attribute.ExplicitWait is { } wait ? TimeSpan.FromMilliseconds(wait) : policy.Wait,
         };
+    }
+
+    private IdempotencyPolicy GetNamedPolicy(string name)
+    {
+        if (_policies.TryGetValue(name, out var policy))
+            return policy;
+
+        var available = _policies.Count == 0 ? "none is named" : $"named are '{string.Join("', '", _policies.Keys.Order(StringComparer.Ordinal))}'";
+        throw new ArgumentException($"There is no idempotency policy '{name}'; {available}.");
     }
 }

@@ -3,13 +3,16 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking;
 
-/// <summary>How an endpoint treats repeated requests, and which answers it keeps. Immutable. Invalid values throw when they are set.</summary>
+/// <summary>
+/// Specifies how an endpoint handles duplicate requests and which responses it stores. Instances are immutable. Setting an invalid value throws an
+/// exception.
+/// </summary>
 public sealed record IdempotencyPolicy
 {
-    /// <summary>The longest time for <see cref="KeepFor"/>: 365 days.</summary>
+    /// <summary>The maximum value of <see cref="KeepFor"/>, which is 365 days.</summary>
     public static readonly TimeSpan MaxKeepFor = TimeSpan.FromDays(365);
 
-    /// <summary>The largest value of <see cref="MaxAnswerBytes"/>: 16 MB.</summary>
+    /// <summary>The maximum value of <see cref="MaxAnswerBytes"/>, which is 16 MB.</summary>
     public const int LargestAnswer = 16 * 1024 * 1024;
 
     private const int TooEarly = 425;
@@ -18,25 +21,32 @@ public sealed record IdempotencyPolicy
     private static readonly FrozenSet<string> Cookies = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Set-Cookie");
 
     /// <summary>
-    /// Where the key of a request is, in the syntax of <see cref="LockTemplate"/>: <c>{header:x-requestid}</c> or <c>{form:RequestId}</c>. A key in a form
-    /// belongs to its browser and its content, so a corrected form is a new request.
+    /// Gets the location of the idempotency key in a request, in <see cref="LockTemplate"/> syntax, such as <c>{header:x-requestid}</c> or
+    /// <c>{form:RequestId}</c>. A key in a form is scoped to the browser and the form's content, so a corrected form is a new request.
     /// </summary>
-    /// <value>Default: null, which reads the header <c>Idempotency-Key</c>. A mistake in the template stops the start.</value>
+    /// <value>The default is null, which reads the <c>Idempotency-Key</c> header. If the template is invalid, the application fails to start.</value>
     public string? Key { get; init; }
 
-    /// <summary>Whether a request without a key is refused with 400. Otherwise it runs as if the endpoint had no policy.</summary>
-    /// <value>Default: true.</value>
+    /// <summary>
+    /// Gets a value indicating whether a request without a key is rejected with status code 400. If false, such a request runs as if the endpoint
+    /// weren't idempotent.
+    /// </summary>
+    /// <value>The default is true.</value>
     public bool RequireKey { get; init; } = true;
 
     /// <summary>
-    /// Whether a handler that has begun never runs again for its key, as a payment needs. Its answer is kept whatever its status. If it
-    /// gives none, because it throws or its process dies, a repeated request gets 410. This costs one more round trip.
+    /// Gets a value indicating whether a handler that has started never runs again for the same key, as required for a payment. The response is
+    /// stored regardless of its status. If there's no response because the handler throws or the process crashes, a duplicate request receives 410.
+    /// This option costs one additional round trip.
     /// </summary>
-    /// <value>Default: false, which runs a request again until it has a final answer. Cannot be combined with <see cref="WhenUnavailable.Proceed"/>.</value>
+    /// <value>
+    /// The default is false, which runs retries until there's a final response. This option can't be combined with
+    /// <see cref="WhenUnavailable.Proceed"/>.
+    /// </value>
     public bool AtMostOnce { get; init; }
 
-    /// <summary>How long a request waits for a running one with the same key.</summary>
-    /// <value>0 or more, or <see cref="Timeout.InfiniteTimeSpan"/>. Default: 0, which answers 409 at once.</value>
+    /// <summary>Gets how long a request waits for a running request with the same key.</summary>
+    /// <value>Zero or more, or <see cref="Timeout.InfiniteTimeSpan"/>. The default is zero, which returns 409 immediately.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan Wait
     {
@@ -44,8 +54,8 @@ public sealed record IdempotencyPolicy
         init => Lock = Lock with { Wait = value };
     }
 
-    /// <summary>How long an answer is kept. Afterwards, a request with its key runs again.</summary>
-    /// <value>1 second to <see cref="MaxKeepFor"/>. Default: 24 hours.</value>
+    /// <summary>Gets how long a response is stored. After this time, a request with the same key runs again.</summary>
+    /// <value>From 1 second to <see cref="MaxKeepFor"/>. The default is 24 hours.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public TimeSpan KeepFor
     {
@@ -55,8 +65,8 @@ public sealed record IdempotencyPolicy
             : throw new ArgumentOutOfRangeException(nameof(KeepFor), value, $"{nameof(KeepFor)} must be 1 second to 365 days.");
     } = TimeSpan.FromHours(24);
 
-    /// <summary>The largest request body, in bytes. A larger one is refused with 413.</summary>
-    /// <value>1 byte to 1 GB. Default: 1 MB. The body is buffered for the handler, in a temporary file if it exceeds 1 MB.</value>
+    /// <summary>Gets the maximum size of a request body, in bytes. A larger request is rejected with status code 413.</summary>
+    /// <value>From 1 byte to 1 GB. The default is 1 MB. The body is buffered for the handler, in a temporary file if it exceeds 1 MB.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public int MaxRequestBytes
     {
@@ -67,9 +77,10 @@ public sealed record IdempotencyPolicy
     } = 1024 * 1024;
 
     /// <summary>
-    /// The largest answer that is kept, in bytes of its body. A larger one is sent, but not kept. A repeated request then gets 410, because it must not run again.
+    /// Gets the maximum size of a stored response body, in bytes. A larger body is sent but not stored. A duplicate request then receives 410,
+    /// because the handler must not run again.
     /// </summary>
-    /// <value>1 byte to <see cref="LargestAnswer"/>. Default: 256 KB.</value>
+    /// <value>From 1 byte to <see cref="LargestAnswer"/>. The default is 256 KB.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public int MaxAnswerBytes
     {
@@ -80,10 +91,10 @@ public sealed record IdempotencyPolicy
     } = 256 * 1024;
 
     /// <summary>
-    /// Whether an answer with this status is kept. If not, a repeated request runs again. It is never asked for 408, 409, 425, 429, 499 and 5xx,
-    /// which are not final. Those are kept only with <see cref="AtMostOnce"/>.
+    /// Gets a function that determines whether a response with a given status code is stored. If it isn't, a retry runs the handler again. The
+    /// function isn't called for 408, 409, 425, 429, 499, and 5xx, which aren't final and are stored only with <see cref="AtMostOnce"/>.
     /// </summary>
-    /// <value>Default: keeps every status except 401 and 423. <see cref="AtMostOnce"/> overrules it.</value>
+    /// <value>The default stores every status code except 401 and 423. <see cref="AtMostOnce"/> takes precedence over this function.</value>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public Func<int, bool> KeepStatus
     {
@@ -95,10 +106,10 @@ public sealed record IdempotencyPolicy
         }
     } = static status => status is not (StatusCodes.Status401Unauthorized or StatusCodes.Status423Locked);
 
-    /// <summary>Headers that are not kept. Those of the connection, such as <c>Date</c>, are never kept.</summary>
+    /// <summary>Gets the names of the headers that aren't stored. Connection-specific headers, such as <c>Date</c>, are never stored.</summary>
     /// <value>
-    /// Default: <c>Set-Cookie</c>, because a cookie may sign the client in. But the default keeps cookies for a <see cref="Key"/> in a form, if the browser has
-    /// an antiforgery cookie. Case does not matter.
+    /// The default is <c>Set-Cookie</c>, because a cookie might sign in the client. With the default, cookies are still stored if the
+    /// <see cref="Key"/> is in a form and the browser has an antiforgery cookie. The names are case-insensitive.
     /// </value>
     /// <exception cref="ArgumentException">A name is empty.</exception>
     public IReadOnlyCollection<string> ExcludedHeaders
@@ -113,8 +124,11 @@ public sealed record IdempotencyPolicy
         }
     } = Cookies;
 
-    /// <summary>What happens if the store does not answer: 503, or the request runs although an earlier one may have run.</summary>
-    /// <value>Default: <see cref="WhenUnavailable.Reject"/>.</value>
+    /// <summary>
+    /// Gets what happens if the store is unavailable: either the request is rejected with status code 503, or it runs even though it might be a
+    /// duplicate.
+    /// </summary>
+    /// <value>The default is <see cref="WhenUnavailable.Reject"/>.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
     public WhenUnavailable WhenUnavailable
     {
@@ -122,8 +136,8 @@ public sealed record IdempotencyPolicy
         init => Lock = Lock with { WhenUnavailable = value };
     }
 
-    /// <summary>How long a client should wait before it sends a refused request again.</summary>
-    /// <value>Above 0. Default: 1 second.</value>
+    /// <summary>Gets how long a client should wait before it retries a rejected request.</summary>
+    /// <value>Greater than zero. The default is 1 second.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is 0 or negative.</exception>
     public TimeSpan RetryAfter
     {
@@ -131,7 +145,7 @@ public sealed record IdempotencyPolicy
         init => Lock = Lock with { RetryAfter = value };
     }
 
-    /// <summary>How long a repeated request is refused after a process has died with the first one.</summary>
+    /// <summary>Gets how long duplicate requests are rejected after the process that ran the first request has crashed.</summary>
     /// <inheritdoc cref="LeaseOptions.Ttl"/>
     public TimeSpan? Ttl
     {
@@ -141,11 +155,12 @@ public sealed record IdempotencyPolicy
 
     internal LockPolicy Lock { get; private init; } = new();
 
-    // The browser of a double click never gets the first answer, so the replay must sign it in.
+    // After a double-click, the browser never receives the first response, so the replay must include the sign-in cookie.
     internal IReadOnlyCollection<string> ExcludedHeadersFor(bool isOneBrowser) => isOneBrowser && ExcludedHeaders == Cookies ? [] : ExcludedHeaders;
 
     internal bool Keeps(int status) =>
         status < StatusCodes.Status500InternalServerError
-        && status is not (StatusCodes.Status408RequestTimeout or StatusCodes.Status409Conflict or TooEarly or StatusCodes.Status429TooManyRequests or StatusCodes.Status499ClientClosedRequest)
+        && status is not (StatusCodes.Status408RequestTimeout or StatusCodes.Status409Conflict or TooEarly)
+        && status is not (StatusCodes.Status429TooManyRequests or StatusCodes.Status499ClientClosedRequest)
         && KeepStatus(status);
 }

@@ -6,23 +6,27 @@ using RedisLocking.AspNetCore.Idempotency;
 
 namespace RedisLocking;
 
-/// <summary>Lets an idempotent endpoint store its answer together with its data, or not at all.</summary>
+/// <summary>Provides extension methods that let an idempotent endpoint store its response together with its data, or not store it at all.</summary>
 public static class IdempotentAnswerExtensions
 {
     /// <summary>
-    /// Stores the answer with <paramref name="keep"/>, for example in the transaction that writes the data. Then either both exist or neither. Return the
-    /// result of this method after the commit. If the commit fails, the endpoint can return another result.
+    /// Stores the response by calling <paramref name="keep"/>, for example in the transaction that writes the data, so that either both are saved or
+    /// neither is. Return the result of this method after the commit. If the commit fails, the endpoint can return a different result.
     /// </summary>
     /// <param name="context">The request.</param>
-    /// <param name="result">The answer.</param>
+    /// <param name="result">The result that produces the response.</param>
     /// <param name="keep">
-    /// Stores it. It is not called if the request has no <c>Idempotency-Key</c>, or if the policy does not keep an answer with this status.
+    /// A callback that stores the response. It isn't called if the request has no idempotency key, or if the policy doesn't store responses with this
+    /// status code.
     /// </param>
-    /// <returns>The answer as a result.</returns>
+    /// <returns>A result that sends the response.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The endpoint is not <see cref="IdempotentAttribute"/>, or the answer is a stream or larger than <see cref="IdempotencyPolicy.MaxAnswerBytes"/>.
+    /// The endpoint has no <see cref="IdempotentAttribute"/>, or the response is a stream or larger than
+    /// <see cref="IdempotencyPolicy.MaxAnswerBytes"/>.
     /// </exception>
-    /// <exception cref="OperationCanceledException">The request was cancelled, for example because it lost its lock. The answer may be cut off, and is not stored.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The request was canceled, for example because its lock was lost. The response might be truncated, so it isn't stored.
+    /// </exception>
     public static Task<IResult> KeepAnswerAsync(this HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -36,11 +40,11 @@ public static class IdempotentAnswerExtensions
     }
 
     /// <summary>
-    /// Same as <see cref="KeepAnswerAsync(HttpContext, IResult, Func{AnswerToKeep, Task})"/>, for the result of a controller. It is written
-    /// with the formatters and the JSON options of controllers. Result filters, such as <c>[Produces]</c>, do not see it.
+    /// Stores a controller's response in the same way as <see cref="KeepAnswerAsync(HttpContext, IResult, Func{AnswerToKeep, Task})"/>. The response
+    /// is written with the MVC formatters and JSON options. Result filters, such as <c>[Produces]</c>, don't apply to it.
     /// </summary>
     /// <inheritdoc cref="KeepAnswerAsync(HttpContext, IResult, Func{AnswerToKeep, Task})"/>
-    [OverloadResolutionPriority(-1)] // A result of both kinds stays an IResult.
+    [OverloadResolutionPriority(-1)] // Prefer the IResult overload for a result that implements both interfaces.
     public static Task<ActionResult> KeepAnswerAsync(this HttpContext context, IActionResult result, Func<AnswerToKeep, Task> keep)
     {
         ArgumentNullException.ThrowIfNull(result);
@@ -48,7 +52,7 @@ public static class IdempotentAnswerExtensions
     }
 
     /// <inheritdoc cref="KeepAnswerAsync(HttpContext, IActionResult, Func{AnswerToKeep, Task})"/>
-    /// <typeparam name="TValue">The value of a success.</typeparam>
+    /// <typeparam name="TValue">The type of the value in a successful result.</typeparam>
     [OverloadResolutionPriority(-1)]
     public static Task<ActionResult> KeepAnswerAsync<TValue>(this HttpContext context, ActionResult<TValue> result, Func<AnswerToKeep, Task> keep)
     {
@@ -57,11 +61,11 @@ public static class IdempotentAnswerExtensions
     }
 
     /// <summary>
-    /// Says that the request has changed nothing, so that a repeated one runs again. An endpoint filter calls it when it refuses a request,
-    /// because ASP.NET Core does not tell its answer from the handler's.
+    /// Indicates that the request changed nothing, so that a retry runs the handler. Call this method from an endpoint filter that rejects a request,
+    /// because ASP.NET Core doesn't distinguish the filter's response from the handler's.
     /// </summary>
     /// <param name="context">The request.</param>
-    /// <remarks>It does nothing if the request is not idempotent, or if its policy has <see cref="IdempotencyPolicy.AtMostOnce"/>.</remarks>
+    /// <remarks>This method has no effect if the request isn't idempotent, or if its policy sets <see cref="IdempotencyPolicy.AtMostOnce"/>.</remarks>
     public static void DoNotKeepAnswer(this HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

@@ -12,7 +12,7 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Finds the settings of an endpoint. They are forgotten together with the endpoint.</summary>
+/// <summary>Reads the idempotency settings of endpoints, and caches them for the lifetime of each endpoint.</summary>
 internal sealed class IdempotentEndpoints
 {
     private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?> _known = [];
@@ -47,22 +47,22 @@ internal sealed class IdempotentEndpoints
 
     private string Application => _options.Value.Application ?? _host?.ApplicationName ?? "";
 
-    /// <summary>The attribute that applies; null if there is none, or if the endpoint switches it off.</summary>
+    /// <summary>Returns the attribute that applies, or null if there's none or the endpoint disables idempotency.</summary>
     public static IdempotentAttribute? Effective(IReadOnlyList<object> metadata) =>
         EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.Of(metadata);
 
-    /// <summary>The policy of an endpoint with this attribute.</summary>
-    /// <exception cref="ArgumentException">The attribute is wrong.</exception>
+    /// <summary>Returns the policy of an endpoint that has the specified attribute.</summary>
+    /// <exception cref="ArgumentException">The attribute is invalid.</exception>
     public static IdempotencyPolicy Policy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent, IdempotencyOptions options) =>
         InlinePolicy(metadata, idempotent) ?? options.For(idempotent);
 
-    /// <summary>The settings of the endpoint; null if it is not idempotent.</summary>
-    /// <exception cref="InvalidOperationException">The settings are wrong.</exception>
+    /// <summary>Returns the settings of the endpoint, or null if it isn't idempotent.</summary>
+    /// <exception cref="InvalidOperationException">The settings are invalid.</exception>
     public IdempotentEndpoint? Find(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _known.GetValue(endpoint, _read);
 
-    /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start.</summary>
-    /// <exception cref="InvalidOperationException">Settings are wrong. The message names each endpoint.</exception>
+    /// <summary>Validates all endpoints before the web server starts listening, so that invalid settings cause startup to fail.</summary>
+    /// <exception cref="InvalidOperationException">Settings are invalid. The message lists each affected endpoint.</exception>
     public void Check(IEnumerable<Endpoint> endpoints)
     {
         var mistakes = new List<string>();
@@ -116,7 +116,8 @@ internal sealed class IdempotentEndpoints
             throw Mistake(mistake.Message, mistake);
         }
 
-        InvalidOperationException Mistake(string what, Exception? innerException) => new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {what}", innerException);
+        InvalidOperationException Mistake(string what, Exception? innerException) =>
+            new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {what}", innerException);
     }
 
     private EndpointIdentity Identify(Endpoint endpoint)
@@ -127,8 +128,12 @@ internal sealed class IdempotentEndpoints
         return identity;
     }
 
-    /// <summary>Finds idempotency attributes on handler methods of pages. They have no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
+    /// <summary>
+    /// Reports idempotency attributes on page handler methods. They have no effect there, because ASP.NET Core selects the method after all
+    /// middleware has run.
+    /// </summary>
     private static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>
         RazorPages.HandlersWith(endpoint, typeof(IdempotentAttribute), typeof(DisableIdempotencyAttribute)).Select(handler =>
-            $"{handler} cannot be [Idempotent] by itself, and cannot disable the idempotency of the page. Put [Idempotent] on the page model. A GET needs no key.");
+            $"{handler} cannot be [Idempotent] by itself, and cannot disable the idempotency of the page. "
+            + "Put [Idempotent] on the page model. A GET needs no key.");
 }

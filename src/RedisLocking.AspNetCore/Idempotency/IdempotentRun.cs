@@ -6,12 +6,14 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Runs the first request of a key, stores its answer, and only then sends it.</summary>
+/// <summary>Runs the first request with an idempotency key, stores its response, and then sends it.</summary>
 internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
     public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, bool isInnermost)
     {
-        var (policy, tags, lease) = (endpoint.Policy, endpoint.Tags, pending.Lease);
+        var policy = endpoint.Policy;
+        var tags = endpoint.Tags;
+        var lease = pending.Lease;
         var lifetime = new RunLifetime(context, lease.Lost);
         if (isInnermost)
             lifetime.FollowTimeout();
@@ -51,7 +53,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         if (delivery.IsBesideCommit && endpoint.AnswerBesideCommit.TryTake())
             logger.AnswerBesideCommit(tags.Route, request.CommittedMessage!.Name);
 
-        // The key is released last, so that a repeated request does not meet the lock of this one.
+        // Release the key's lock last, so that a retry doesn't conflict with a lock that this request still holds.
         await inner.Answered.ConfigureAwait(false);
         var release = ReleaseAsync(lease, tags);
         if (delivery.AwaitsRelease)
@@ -80,7 +82,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
     }
 
-    /// <summary>Releases the lock. Whatever goes wrong with it, the request is answered.</summary>
+    /// <summary>Releases the lock. A failure is only logged, so that the client still receives its response.</summary>
     public async Task ReleaseAsync(ILockLease lease, RequestTags tags)
     {
         try
@@ -94,8 +96,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     }
 
     /// <summary>
-    /// The endpoint's answer, without its body if that is cut off. Null if the endpoint was stopped. Many results then return as if they
-    /// were complete, so nothing of them counts.
+    /// Runs the endpoint and returns its response, without the body if the body is truncated. Returns null if the endpoint was canceled, because many
+    /// results then return normally although their output is incomplete.
     /// </summary>
     private static async Task<KeptAnswer?> RunEndpointAsync(
         HttpContext context, RunningRequest request, RequestDelegate next, PendingAnswer pending, CapturedResponse captured, RunLifetime lifetime)
@@ -112,7 +114,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
                 return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
 
             var answer = await captured.EndAsync().ConfigureAwait(false);
-            return CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled) ? captured.WithoutBody : answer;
+            var isTruncated = CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled);
+            return isTruncated ? captured.WithoutBody : answer;
         }
         catch (Exception stopped) when (stopped is OperationCanceledException or LockLostException && (lifetime.IsLost || lifetime.IsAborted))
         {
@@ -120,22 +123,22 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
         catch (OperationCanceledException) when (captured.IsStream && context.RequestAborted.IsCancellationRequested)
         {
-            return captured.WithoutBody; // The client of the stream has hung up.
+            return captured.WithoutBody; // The client disconnected during the stream.
         }
         finally
         {
             await lifetime.DisposeAsync().ConfigureAwait(false);
             captured.Leave();
-            context.Features.Set<IdempotencyFeature>(null); // An error page that runs the pipeline again stores nothing.
+            context.Features.Set<IdempotencyFeature>(null); // An error page that re-executes the pipeline must not store a response.
         }
     }
 
-    /// <summary>Middleware further out may commit after the endpoint. If that fails, the stored success is not true.</summary>
+    /// <summary>Withdraws the stored success response if outer middleware, which might commit after the endpoint, turns it into a server error.</summary>
     private void WithdrawOnLaterFailure(HttpResponse response, PendingAnswer pending, RequestTags tags)
     {
         var isWithdrawn = false;
         response.OnStarting(WithdrawIfFailedAsync);
-        response.OnCompleted(WithdrawIfFailedAsync); // A server skips the first callback for its own 500.
+        response.OnCompleted(WithdrawIfFailedAsync); // The web server skips OnStarting when it generates the 500 response.
 
         async Task WithdrawIfFailedAsync()
         {

@@ -1,4 +1,4 @@
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>The policy that <c>RequireIdempotency</c> was given for this endpoint, in place of a named one.</summary>
+/// <summary>Endpoint metadata for a policy that was passed directly to <c>RequireIdempotency</c> instead of by name.</summary>
 internal sealed record InlineIdempotencyPolicy(IdempotentAttribute Idempotent, IdempotencyPolicy Policy);

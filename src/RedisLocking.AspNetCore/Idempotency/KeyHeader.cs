@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Reads the header <c>Idempotency-Key</c> of draft-ietf-httpapi-idempotency-key-header-07.</summary>
+/// <summary>Reads the <c>Idempotency-Key</c> header, as defined in draft-ietf-httpapi-idempotency-key-header-07.</summary>
 internal static class KeyHeader
 {
     public const string Name = "Idempotency-Key";
@@ -16,10 +16,10 @@ internal static class KeyHeader
     /// <summary>The error message for a request whose key is invalid.</summary>
     public const string InvalidMessage = "The Idempotency-Key header must be one value of 1 to 255 visible ASCII characters, such as a UUID.";
 
-    /// <summary>The key; null if there is not exactly one that can be used.</summary>
+    /// <summary>Returns the key, or null unless the request has exactly one valid key.</summary>
     public static string? Find(HttpRequest request)
     {
-        // The draft defines a string of RFC 9651, with quotes. Many clients send it without them, and it is the same key then.
+        // The draft defines the value as a quoted string (RFC 9651). Many clients omit the quotes, so both forms identify the same key.
         var values = request.Headers[Name];
         var key = values.ToString() is ['"', .., '"'] quoted ? quoted[1..^1] : values.ToString();
         return values.Count == 1 && key.Length is > 0 and <= MaxLength && !key.AsSpan().ContainsAnyExceptInRange('!', '~') ? key : null;

@@ -4,12 +4,12 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Reads the key of a request from where <see cref="IdempotencyPolicy.Key"/> says.</summary>
+/// <summary>Reads the idempotency key of a request from the location that <see cref="IdempotencyPolicy.Key"/> specifies.</summary>
 internal sealed class KeyTemplate
 {
     private readonly bool _isRequired;
 
-    /// <exception cref="FormatException">The template is wrong.</exception>
+    /// <exception cref="FormatException">The template is invalid.</exception>
     public KeyTemplate(string template, EndpointBindings bindings, bool isRequired)
     {
         Reader = new NameReader([template], bindings, new ValueRules(isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed));
@@ -20,17 +20,17 @@ internal sealed class KeyTemplate
 
     public NameReader Reader { get; }
 
-    /// <summary>Whether a form that cannot be read counts as one without a key.</summary>
+    /// <summary>Gets a value indicating whether an unreadable form is treated as a form without a key.</summary>
     public bool LeavesBadForms { get; init; }
 
     public bool IsInForm => Reader.ReadsForm;
 
-    /// <summary>For an optional key that no request has had.</summary>
+    /// <summary>Gets the one-time warning that no request has included the optional key.</summary>
     public FirstReport NeverFound { get; } = new();
 
     public bool CouldBeIn(HttpRequest request) => !IsInForm || FormBody.IsForm(request);
 
-    /// <summary>Returns null if the request has no key and needs none.</summary>
+    /// <summary>Returns the key, or null if the request has no key and doesn't require one.</summary>
     /// <inheritdoc cref="NameReader.Name" path="/exception"/>
     public async ValueTask<string?> ReadAsync(HttpContext context, int maxBodyBytes)
     {
@@ -44,7 +44,7 @@ internal sealed class KeyTemplate
         }
         catch (Exception failure) when (failure is UnusableRequestException or BadHttpRequestException && LeavesBadForms && IsInForm && !_isRequired)
         {
-            return null; // The application cannot read the form either, and answers that itself.
+            return null; // The application can't read the form either, and returns its own error.
         }
 
         if (names.All is not [var key, ..])
@@ -54,7 +54,8 @@ internal sealed class KeyTemplate
         return key.Value;
     }
 
-    // The name of a lock has no braces, but a key may, as in the header. Keys that make a name as they are must keep it, because it is stored.
+    // A lock name can't contain braces, but a key can, as in the header. Braces are escaped only if the key is otherwise rejected, because the names
+    // of existing records must not change.
     private RequestNames Name(RequestValues values)
     {
         try

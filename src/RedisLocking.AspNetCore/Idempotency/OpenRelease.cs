@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Lets the release of <c>[Locked]</c> and the storing of the answer share a round trip. The client still gets its answer after both.
-/// It exists only if no middleware runs between the two, because such middleware may rely on the end of the lock.
+/// Allows the release of a <c>[Locked]</c> lock and the storing of the response to share a round trip. The client still receives the response only
+/// after both have completed. It's used only if no middleware runs between the two, because such middleware might rely on the lock being released.
 /// </summary>
 internal sealed class OpenRelease(CapturedResponse response)
 {
@@ -12,6 +12,6 @@ internal sealed class OpenRelease(CapturedResponse response)
 
     private bool HoldsEnd => response.HoldsEnd;
 
-    /// <summary>Returns null if the release must be awaited at once.</summary>
+    /// <summary>Returns the request's instance, or null if the release must be awaited immediately.</summary>
     public static OpenRelease? Of(HttpContext context) => PendingAnswer.Of(context)?.OpenRelease is { HoldsEnd: true } release ? release : null;
 }

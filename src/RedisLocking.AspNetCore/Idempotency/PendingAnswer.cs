@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>The answer of a running request. The middleware stores it. The endpoint can store it before, together with its data.</summary>
+/// <summary>Represents the response of a running request. The middleware stores it, and the endpoint can store it earlier together with its data.</summary>
 internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
 {
     private KeptAnswer? _inTransaction;
@@ -11,7 +11,7 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 
     public string Caller => request.Caller;
 
-    /// <summary>The lease of the request's key.</summary>
+    /// <summary>Gets the lease on the request's idempotency key.</summary>
     public ILockLease Lease => lease;
 
     /// <inheritdoc cref="Idempotency.OpenRelease"/>
@@ -19,16 +19,20 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 
     public AnswerState State { get; private set; }
 
-    /// <summary>The failure behind <see cref="DiscardReason.Outage"/>, for the log.</summary>
+    /// <summary>Gets the exception that caused <see cref="DiscardReason.Outage"/>, for logging.</summary>
     public LockUnavailableException? Outage { get; private set; }
 
-    /// <summary>What a fenced transaction holds until it has the answer. If it is committed too early, no repeated request runs.</summary>
+    /// <summary>
+    /// Gets the placeholder that a fenced transaction contains until the response is available. If the transaction is committed too early, the
+    /// placeholder prevents a duplicate request from running.
+    /// </summary>
     public AnswerToKeep OutcomeUnknown => ToKeep(KeptAnswer.OutcomeUnknown);
 
-    /// <summary>Returns null if the request has no key, or shows an error page.</summary>
-    public static PendingAnswer? Of(HttpContext context) => IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Answer;
+    /// <summary>Returns the request's pending response, or null if the request has no key or is rendering an error page.</summary>
+    public static PendingAnswer? Of(HttpContext context) =>
+        IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Answer;
 
-    /// <summary>Call it directly before the handler. Returns false if the handler must not run.</summary>
+    /// <summary>Records that the handler is about to run. Returns false if the handler must not run.</summary>
     public async ValueTask<bool> BeginHandlerAsync()
     {
         if (policy.AtMostOnce && State.Stage is AnswerStage.BeforeHandler)
@@ -38,22 +42,30 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
         return !State.IsHeldBack;
     }
 
-    /// <summary>Call it before a fenced transaction. Returns false if the transaction must not begin.</summary>
-    /// <remarks>"At most once" writes on another connection. Inside the transaction, that would wait for itself in a database with one writer.</remarks>
+    /// <summary>Prepares for a fenced transaction. Returns false if the transaction must not begin.</summary>
+    /// <remarks>
+    /// <c>AtMostOnce</c> writes its record on another connection. Inside the transaction, that write would deadlock in a single-writer database.
+    /// </remarks>
     public ValueTask<bool> BeginTransactionAsync() => policy.AtMostOnce ? BeginHandlerAsync() : new(!State.IsHeldBack);
 
-    /// <param name="outage">Null if a later request has begun, or a lock was lost.</param>
-    public void HoldBack(LockUnavailableException? outage) =>
-        (State, Outage) = (State.HoldBack(outage is null ? DiscardReason.Outdated : DiscardReason.Outage), outage);
+    /// <param name="outage">The store failure, or null if a newer request has started or a lock was lost.</param>
+    public void HoldBack(LockUnavailableException? outage)
+    {
+        State = State.HoldBack(outage is null ? DiscardReason.Outdated : DiscardReason.Outage);
+        Outage = outage;
+    }
 
-    /// <summary>Lets a repeated request run again, unless the policy forbids that.</summary>
+    /// <summary>Discards the response so that a retry can run, unless the policy forbids it.</summary>
     public void Discard() => State = State.Discard();
 
-    /// <summary>Returns false if a later request with the key has begun, whose answer counts.</summary>
-    public ValueTask<bool> KeepAsync(KeptAnswer answer) =>
-        _inTransaction is { } written && written.Write().SequenceEqual(answer.Write()) ? new(true) : answers.KeepAsync(ToKeep(answer), CancellationToken.None);
+    /// <summary>Stores the response. Returns false if a newer request with the same key has started, whose response takes precedence.</summary>
+    public ValueTask<bool> KeepAsync(KeptAnswer answer)
+    {
+        var isAlreadyStored = _inTransaction is { } written && written.Write().SequenceEqual(answer.Write());
+        return isAlreadyStored ? new(true) : answers.KeepAsync(ToKeep(answer), CancellationToken.None);
+    }
 
-    /// <summary>Returns what the fenced transaction writes before its commit, or null if the answer is not kept.</summary>
+    /// <summary>Returns the record that the fenced transaction writes before it commits, or null if the response isn't stored.</summary>
     public AnswerToKeep? ForTransaction(KeptAnswer answer)
     {
         if (!AnswerRules.ShouldStoreInTransaction(State, policy, answer))
@@ -66,10 +78,10 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 
     public void OnCommitted() => State = State.Commit();
 
-    /// <summary>Stores an answer through the endpoint, and returns it as a result that is still to be sent.</summary>
+    /// <summary>Stores a response through the endpoint's callback, and returns a result that sends it.</summary>
     public async Task<IResult> KeepWithDataAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
     {
-        // The limit is checked below, so that nothing of a larger answer is sent.
+        // The size limit is checked afterward, so that no part of an oversized response is sent.
         var captured = CapturedResponse.Begin(context, int.MaxValue);
         KeptAnswer answer;
         try
@@ -88,7 +100,8 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 
         if (policy.AtMostOnce || policy.Keeps(answer.Status))
         {
-            context.RequestAborted.ThrowIfCancellationRequested(); // Many results return when they are cancelled, and the answer is cut off.
+            // Many results return normally when they're canceled, which leaves the response truncated.
+            context.RequestAborted.ThrowIfCancellationRequested();
             await keep(ToKeep(answer)).ConfigureAwait(false);
             State = State.KeepByEndpoint();
         }
@@ -111,7 +124,8 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
     }
 
     private AnswerToKeep ToKeep(KeptAnswer answer) =>
-        record.ToKeep(answer.Without(policy.ExcludedHeadersFor(request.IsOfOneBrowser)) with { Origin = request.Origin }, lease.FencingToken, policy.KeepFor);
+        record.ToKeep(
+            answer.Without(policy.ExcludedHeadersFor(request.IsOfOneBrowser)) with { Origin = request.Origin }, lease.FencingToken, policy.KeepFor);
 
     private sealed class CapturedResult(KeptAnswer answer, ReadOnlyMemory<byte> body) : IResult
     {

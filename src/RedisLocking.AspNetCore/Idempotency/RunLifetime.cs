@@ -6,8 +6,8 @@ using RedisLocking.AspNetCore.Rejections;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Decides what cancels an idempotent endpoint. A client that hangs up asks again, so the endpoint goes on and its answer is kept. It stops when
-/// another request may run, or when it is aborted.
+/// Determines what cancels an idempotent endpoint. A client that disconnects is expected to retry, so the endpoint continues and its response is
+/// stored. The endpoint is canceled when its lock is lost, because another request can then run, or when the request is aborted.
 /// </summary>
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 
-    // Middleware further in, such as that of request timeouts, sets its own token, and restores ours before it returns.
+    // Inner middleware, such as the request timeouts middleware, sets its own cancellation token and restores this one before it returns.
     public CancellationToken RequestAborted
     {
         get;
@@ -42,19 +42,22 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         }
     }
 
-    /// <summary>Whether the endpoint has seen a cancelled token: ours, or that of middleware further in.</summary>
+    /// <summary>Gets a value indicating whether the endpoint's cancellation token, or one that inner middleware substituted, was canceled.</summary>
     public bool WasCancelled => _wasCancelledFurtherIn || RequestAborted.IsCancellationRequested;
 
-    /// <summary>Whether the lock of the request was lost.</summary>
+    /// <summary>Gets a value indicating whether the request's lock was lost.</summary>
     public bool IsLost => _lost.IsCancellationRequested;
 
-    /// <summary>Whether the application has aborted the request.</summary>
+    /// <summary>Gets a value indicating whether the application aborted the request.</summary>
     public bool IsAborted => _isAborted;
 
-    /// <summary>Whether its timeout had passed by then. ASP.NET Core aborts a request whose file or stream is cancelled, although the handler has finished.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the request had timed out when it was aborted. ASP.NET Core aborts a request whose file or stream result is
+    /// canceled, even though the handler has completed.
+    /// </summary>
     public bool IsAbortedByTimeout { get; private set; }
 
-    /// <summary>Whether the endpoint was cancelled, for any reason.</summary>
+    /// <summary>Gets a value indicating whether the endpoint was canceled for any reason.</summary>
     public bool IsStopped => _stop.IsCancellationRequested;
 
     public void Abort()
@@ -65,25 +68,26 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         _stop.Cancel();
     }
 
-    /// <summary>From now on, the endpoint also stops when its client hangs up.</summary>
+    /// <summary>Starts canceling the endpoint when the client disconnects.</summary>
     public void FollowClient()
     {
         if (_onHangUp == default)
             _onHangUp = StopOn(_ofServer.RequestAborted);
     }
 
-    /// <summary>From now on, the endpoint also stops when the timeout of middleware further out has passed.</summary>
+    /// <summary>Starts canceling the endpoint when the timeout of outer middleware elapses.</summary>
     public void FollowTimeout()
     {
         if (_context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken is not { } timeout)
             return;
 
-        // That middleware answers 504 only if its own token is cancelled before the endpoint stops. A hang-up cancels that token too.
+        // The timeouts middleware returns 504 only if its cancellation token is canceled before the endpoint stops. A client disconnect also cancels
+        // that token, so it's observed only after the timeout.
         var ofMiddleware = _ofServer.RequestAborted;
         _onTimeout = timeout.UnsafeRegister(_ => ofMiddleware.UnsafeRegister(Stop, _stop), state: null);
     }
 
-    /// <summary>Gives the request back to the server.</summary>
+    /// <summary>Restores the original request lifetime feature.</summary>
     public async ValueTask DisposeAsync()
     {
         _context.Features.Set(_ofServer);

@@ -6,24 +6,25 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.AspNetCore.Optimistic;
 
-/// <summary>Versions as entity tags: <c>"1795267544633547"</c>. A key never has the same version twice, so these are strong tags.</summary>
+/// <summary>Converts between versions and entity tags, such as <c>"1795267544633547"</c>. A key never reuses a version, so the tags are strong.</summary>
 internal static class ETags
 {
     public static EntityTagHeaderValue Of(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
 
-    /// <summary>Whether the client already has this version.</summary>
+    /// <summary>Returns whether the request's <c>If-None-Match</c> header matches the version.</summary>
     public static bool IsKnown(HttpRequest request, long version) =>
-        EntityTagHeaderValue.TryParseList(request.Headers.IfNoneMatch, out var tags) && tags.Any(tag => tag.Tag == "*" || tag.Compare(Of(version), useStrongComparison: false));
+        EntityTagHeaderValue.TryParseList(request.Headers.IfNoneMatch, out var tags)
+        && tags.Any(tag => tag.Tag == "*" || tag.Compare(Of(version), useStrongComparison: false));
 
-    /// <summary>Parses the header. Returns null if it is invalid. A tag of another form matches no version.</summary>
+    /// <summary>Parses an <c>If-Match</c> header, or returns null if it's invalid. A tag that isn't a version matches no entry.</summary>
     public static Expected? Read(StringValues ifMatch)
     {
         if (!EntityTagHeaderValue.TryParseList(ifMatch, out var tags) || tags is not [var tag])
             return null;
         if (tag.Equals(EntityTagHeaderValue.Any))
             return Expected.Present;
-        return !tag.IsWeak && long.TryParse(tag.Tag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var version) && version is > 0 and <= StoreLimits.MaxNumber
-            ? Expected.Version(version)
-            : Expected.Version(StoreLimits.MaxNumber);
+        var isNumber = long.TryParse(tag.Tag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var version);
+        var isVersion = !tag.IsWeak && isNumber && version is > 0 and <= StoreLimits.MaxNumber;
+        return Expected.Version(isVersion ? version : StoreLimits.MaxNumber);
     }
 }

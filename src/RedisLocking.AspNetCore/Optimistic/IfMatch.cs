@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The version in a request's <c>If-Match</c> header, as a parameter of a minimal API handler:
+/// Binds the version in a request's <c>If-Match</c> header to a parameter of a minimal API handler:
 /// <c>app.MapPut("/pages/{id}", (string id, Page page, IfMatch ifMatch, IVersionedStore store) => …store.PutAsync(id, page, ifMatch.Expected))</c>.
 /// </summary>
 public sealed class IfMatch
@@ -15,14 +15,17 @@ public sealed class IfMatch
         Expected = expected;
     }
 
-    /// <summary>Whether the request has the header. See <c>RequireIfMatch</c>.</summary>
+    /// <summary>Gets a value indicating whether the request has the header. To require it, call <c>RequireIfMatch</c>.</summary>
     public bool IsGiven { get; }
 
-    /// <summary>The condition for the entry. <see cref="Expected.Any"/> without the header, and <see cref="Expected.Present"/> for <c>*</c>.</summary>
+    /// <summary>
+    /// Gets the condition that the entry must meet. The value is <see cref="Expected.Any"/> if the header is absent, and
+    /// <see cref="Expected.Present"/> for <c>*</c>.
+    /// </summary>
     public Expected Expected { get; }
 
     /// <summary>Reads the header. Minimal APIs call this method.</summary>
-    /// <exception cref="BadHttpRequestException">The header is not one entity tag.</exception>
+    /// <exception cref="BadHttpRequestException">The header isn't a single entity tag.</exception>
     public static ValueTask<IfMatch?> BindAsync(HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

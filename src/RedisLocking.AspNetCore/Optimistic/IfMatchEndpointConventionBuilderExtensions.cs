@@ -4,12 +4,12 @@ using RedisLocking.Optimistic;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Versions for endpoints and groups.</summary>
+/// <summary>Provides extension methods that add optimistic concurrency checks to endpoints and route groups.</summary>
 public static class IfMatchEndpointConventionBuilderExtensions
 {
     /// <summary>
-    /// Answers a request without <c>If-Match</c> with 428, so that no client overwrites an entry that it has not read. If the
-    /// version is outdated, the response is 412 with the current <c>ETag</c>.
+    /// Rejects requests that have no <c>If-Match</c> header with status code 428, so that a client can't overwrite an entry that it hasn't read. If
+    /// the version is outdated, the endpoint returns 412 with the current <c>ETag</c>.
     /// </summary>
     /// <param name="builder">The endpoint or group.</param>
     public static TBuilder RequireIfMatch<TBuilder>(this TBuilder builder)
@@ -19,12 +19,15 @@ public static class IfMatchEndpointConventionBuilderExtensions
         builder.Finally(static endpoint =>
         {
             if (endpoint.RequestDelegate is { } handle)
-                endpoint.RequestDelegate = context => context.Request.Headers.IfMatch.Count > 0 ? InvokeAsync(context, handle) : VersionAnswers.MissingAsync(context);
+                endpoint.RequestDelegate = context => InvokeAsync(context, handle);
         });
         return builder;
     }
 
-    private static async Task InvokeAsync(HttpContext context, RequestDelegate handle)
+    private static Task InvokeAsync(HttpContext context, RequestDelegate handle) =>
+        context.Request.Headers.IfMatch.Count > 0 ? InvokeWithVersionAsync(context, handle) : VersionAnswers.MissingAsync(context);
+
+    private static async Task InvokeWithVersionAsync(HttpContext context, RequestDelegate handle)
     {
         try
         {

@@ -2,5 +2,5 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Optimistic;
 
-/// <summary>The client sent an invalid header. The exception handler answers with 400.</summary>
+/// <summary>The exception that is thrown for an invalid <c>If-Match</c> header. The exception handler returns 400 for it.</summary>
 internal sealed class UnreadableIfMatchException() : BadHttpRequestException("The header If-Match must be one entity tag or an asterisk.");

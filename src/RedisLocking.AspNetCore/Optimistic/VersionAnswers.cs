@@ -5,7 +5,7 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.AspNetCore.Optimistic;
 
-/// <summary>The responses to requests that find another version, or a store that does not answer.</summary>
+/// <summary>Writes the responses for version conflicts, invalid preconditions, and store outages.</summary>
 internal static class VersionAnswers
 {
     private const string PreconditionRequired = "https://tools.ietf.org/html/rfc6585#section-3";
@@ -14,7 +14,10 @@ internal static class VersionAnswers
         context, StatusCodes.Status428PreconditionRequired, "A version is required",
         "Read the entry, and send its ETag in the header If-Match.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
 
-    /// <summary>Answers with the current version if the client named the version of one entry. (The exception handler's middleware removes the header.)</summary>
+    /// <summary>
+    /// Returns 412. If the conflict concerns a single entry, the response includes its current version as an <c>ETag</c>, although the exception
+    /// handler middleware removes that header.
+    /// </summary>
     public static Task StaleAsync(HttpContext context, VersionConflictException conflict)
     {
         if (conflict is { Conflicts.Count: 1, Current: { } current })
@@ -35,7 +38,8 @@ internal static class VersionAnswers
     {
         context.Response.Headers.RetryAfter = "1";
         return AnswerAsync(
-            context, StatusCodes.Status503ServiceUnavailable, "The store is unavailable", "It is unknown whether this request was processed. Check this before you send it again.",
+            context, StatusCodes.Status503ServiceUnavailable, "The store is unavailable",
+            "It is unknown whether this request was processed. Check this before you send it again.",
             GrpcStatusCode.Unavailable);
     }
 

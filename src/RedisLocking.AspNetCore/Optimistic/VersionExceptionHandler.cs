@@ -4,7 +4,7 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.AspNetCore.Optimistic;
 
-/// <summary>Answers the exceptions of a versioned store from the whole application. The response does not contain the current value.</summary>
+/// <summary>Converts versioned store exceptions from any endpoint to HTTP responses. A response never contains the current value.</summary>
 internal sealed class VersionExceptionHandler : IExceptionHandler
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)

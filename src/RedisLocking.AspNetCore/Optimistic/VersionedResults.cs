@@ -3,7 +3,7 @@ using RedisLocking.AspNetCore.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Turns entries into responses.</summary>
+/// <summary>Provides extension methods that convert versioned entries to HTTP results.</summary>
 public static class VersionedResults
 {
     /// <summary>

@@ -3,10 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Problems;
 
-/// <summary>
-/// Ends a gRPC call before it has begun: the status is in the headers, and there is no body. The protocol calls this
-/// "Trailers-Only". It is the same for gRPC-Web.
-/// </summary>
+/// <summary>Rejects a gRPC or gRPC-Web call with a "Trailers-Only" response, which has the status in its headers and no body.</summary>
 internal static class GrpcAnswer
 {
     private const string ContentType = "application/grpc";
@@ -29,9 +26,12 @@ internal static class GrpcAnswer
             response.Headers["grpc-retry-pushback-ms"] = (seconds * 1000L).ToString(CultureInfo.InvariantCulture);
     }
 
-    // The message format (+proto) is left out, because there is no message.
-    private static string ContentTypeFor(string requested) =>
-        requested.StartsWith(WebTextContentType, StringComparison.OrdinalIgnoreCase) ? WebTextContentType
-        : requested.StartsWith(WebContentType, StringComparison.OrdinalIgnoreCase) ? WebContentType
-        : ContentType;
+    // The message format suffix (+proto) is omitted, because the response has no message.
+    private static string ContentTypeFor(string requested)
+    {
+        if (requested.StartsWith(WebTextContentType, StringComparison.OrdinalIgnoreCase))
+            return WebTextContentType;
+
+        return requested.StartsWith(WebContentType, StringComparison.OrdinalIgnoreCase) ? WebContentType : ContentType;
+    }
 }

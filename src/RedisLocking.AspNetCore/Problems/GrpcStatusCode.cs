@@ -1,17 +1,17 @@
 namespace RedisLocking.AspNetCore.Problems;
 
-/// <summary>The gRPC status codes of refused requests, with gRPC's numbers.</summary>
+/// <summary>Specifies the gRPC status code of a rejected request. The values are defined by gRPC.</summary>
 internal enum GrpcStatusCode
 {
     /// <summary>The call itself is invalid.</summary>
     InvalidArgument = 3,
 
-    /// <summary>The same call fails again until the state has changed.</summary>
+    /// <summary>The call fails until the state of the system changes.</summary>
     FailedPrecondition = 9,
 
-    /// <summary>The call conflicted with another one. The client may send it again.</summary>
+    /// <summary>The call conflicted with another call. The client can retry it.</summary>
     Aborted = 10,
 
-    /// <summary>A service does not answer. The client may send the call again.</summary>
+    /// <summary>A service is unavailable. The client can retry the call.</summary>
     Unavailable = 14,
 }

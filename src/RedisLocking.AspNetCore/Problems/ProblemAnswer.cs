@@ -3,12 +3,12 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking.AspNetCore.Problems;
 
-/// <summary>Tells the client why its request was refused, as a gRPC status, an HTML page or problem details.</summary>
+/// <summary>Reports why a request was rejected, as a gRPC status, an HTML page, or problem details.</summary>
 internal static class ProblemAnswer
 {
     /// <summary>Writes the whole response.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="problem">The reason. If it has no title or type, they come from the status code.</param>
+    /// <param name="problem">The problem. A missing title or type is derived from the status code.</param>
     /// <param name="grpcStatus">The status for a gRPC client.</param>
     public static Task WriteAsync(HttpContext context, ProblemDetails problem, GrpcStatusCode grpcStatus)
     {

@@ -11,8 +11,8 @@ using JsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 namespace RedisLocking.AspNetCore.Problems;
 
 /// <summary>
-/// The JSON metadata of problem details. Under native AOT, an application has it only after <c>AddProblemDetails</c>. The other types
-/// are the usual values of the extensions that <c>OnRejected</c> adds.
+/// Provides JSON metadata for problem details. With Native AOT, an application has this metadata only if it calls <c>AddProblemDetails</c>. The other
+/// types are common values of the extensions that <c>OnRejected</c> adds.
 /// </summary>
 [JsonSerializable(typeof(ProblemDetails))]
 [JsonSerializable(typeof(JsonElement))]
@@ -25,9 +25,11 @@ internal sealed partial class ProblemJson : JsonSerializerContext
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonTypeInfo<ProblemDetails>?> Missing = [];
 
-    /// <summary>Returns null if the application can write problem details. Otherwise it returns metadata with the application's options.</summary>
+    /// <summary>Returns metadata that uses the application's JSON options, or null if the application can already serialize problem details.</summary>
     public static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(HttpContext context) =>
-        context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is { } options ? Missing.GetValue(options, FindMissingMetadata) : null;
+        context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is { } options
+            ? Missing.GetValue(options, FindMissingMetadata)
+            : null;
 
     private static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(JsonSerializerOptions options)
     {

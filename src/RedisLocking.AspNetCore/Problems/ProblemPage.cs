@@ -8,15 +8,16 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Problems;
 
-/// <summary>A problem as an HTML page, for a person who has sent a form or opened a page in a browser.</summary>
+/// <summary>Renders a problem as an HTML page for a user who submitted a form or opened a page in a browser.</summary>
 internal static class ProblemPage
 {
-    /// <summary>Whether the client prefers HTML to JSON. A client that accepts everything, as most programs do, gets JSON.</summary>
+    /// <summary>Returns whether the client prefers HTML to JSON. A client that accepts any type, as most programs do, receives JSON.</summary>
     public static bool IsFor(HttpRequest request)
     {
         var accepted = request.GetTypedHeaders().Accept;
         var html = Quality(accepted, static type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase));
-        return html > 0 && html > Quality(accepted, static type => type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase));
+        return html > 0 && html > Quality(accepted, static type =>
+            type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>Writes the built-in page, or leaves the body empty so that the application's status code pages are shown.</summary>
@@ -36,13 +37,15 @@ internal static class ProblemPage
     {
         var response = context.Response;
         response.StatusCode = problem.Status!.Value;
-        var (title, detail) = (HtmlEncoder.Default.Encode(problem.Title ?? ""), HtmlEncoder.Default.Encode(problem.Detail ?? ""));
+        var title = HtmlEncoder.Default.Encode(problem.Title ?? "");
+        var detail = HtmlEncoder.Default.Encode(problem.Detail ?? "");
         response.ContentType = "text/html; charset=utf-8";
         return response.WriteAsync(
             $"<!DOCTYPE html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title><h1>{title}</h1><p>{detail}</p></html>", context.RequestAborted);
     }
 
-    // Blazor's template shows such a page for every status, and "Not Found" would mislead. The path that the middleware uses is not visible.
+    // The Blazor project template shows its "Not Found" page for every status code, which would be misleading here. The path that the status code
+    // pages middleware uses isn't accessible, so check for an endpoint with that route.
     private static bool HasNotFoundPage(HttpContext context) =>
         context.RequestServices.GetService<EndpointDataSource>()?.Endpoints.OfType<RouteEndpoint>()
             .Any(static endpoint => endpoint.RoutePattern.RawText?.Trim('/').ToUpperInvariant() is "NOT-FOUND" or "NOTFOUND") is true;

@@ -3,18 +3,18 @@ using System.IO.Pipelines;
 namespace RedisLocking.AspNetCore.Responses;
 
 /// <summary>
-/// Delays the first flush of a small response without a length. Usually that was the whole response. It then leaves in one
-/// packet with the end, after the release. Only for HTTP/1.1, where the end is otherwise a separate packet. If the endpoint
-/// writes more, or the end does not follow soon, the response is a stream and is sent as it is written.
+/// Delays the first flush of a small response that has no content length. That flush usually contains the whole response, which is then sent in one
+/// packet with the terminating chunk after the lock is released. This applies only to HTTP/1.1, where the terminating chunk is otherwise a separate
+/// packet. If the endpoint writes more data or doesn't complete soon, the response is streamed as it's written.
 /// </summary>
 /// <remarks>
-/// The state changes from <c>Held</c> to <c>Over</c> once, by compare-and-swap: when the endpoint writes more, when the timer
-/// fires, or at the end of the response. The first two flush in between (<c>Sending</c>). A pipe allows one user at a time, so
-/// if the timer was first, the endpoint waits a few microseconds. In Kestrel, a flush may continue after its call has returned.
+/// The state changes from <c>Pending</c> to <c>Done</c> once, by compare-and-swap: when the endpoint writes more data, when the timer fires, or when
+/// the response completes. In the first two cases, the data is flushed in between (<c>Sending</c>). A pipe doesn't support concurrent use, so if the
+/// timer wins, the endpoint waits a few microseconds. In Kestrel, a flush can continue after the call has returned.
 /// </remarks>
 internal sealed class HeldFlush
 {
-    // Longer than a busy machine needs to return from the endpoint, and too short to notice at the beginning of a stream.
+    // Long enough for a busy machine to return from the endpoint, and too short to be noticeable at the start of a stream.
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(5);
 
     private const int Held = 0;
@@ -34,14 +34,14 @@ internal sealed class HeldFlush
 
     public bool IsHeld => Volatile.Read(ref _state) == Held;
 
-    /// <summary>The endpoint writes more. Sends what was held.</summary>
+    /// <summary>Sends the deferred data, because the endpoint is writing more.</summary>
     public void Send()
     {
         if (Volatile.Read(ref _state) != Over && !TrySend())
             End();
     }
 
-    /// <summary>Sends nothing more after this returns. What is still held leaves with the next flush.</summary>
+    /// <summary>Prevents further sends. Any data that is still deferred is sent with the next flush.</summary>
     public void End()
     {
         var waiting = default(SpinWait);

@@ -7,17 +7,17 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace RedisLocking.AspNetCore.Responses;
 
 /// <summary>
-/// Delays the end of a response until the lock is released, so that a client with a complete response never finds its own
-/// lock taken. Everything before the end is sent as it is written. A small response is delayed completely.
+/// Defers the end of a response until the lock is released, so that a client that has received a complete response never conflicts with its own lock.
+/// Everything before the end is sent as it's written. A small response is deferred entirely.
 /// </summary>
 /// <remarks>
-/// Without a Content-Length, the server itself sends the end after all middleware has returned. What is delayed is therefore
-/// the last piece of a response with a known length, the headers of a response without a body, an explicit completion, and,
-/// for a short time, the first flush of a response without a length (<see cref="HeldFlush"/>).
+/// If there's no <c>Content-Length</c>, the web server sends the end after all middleware has returned. This class therefore defers only the last
+/// part of a response with a known length, the headers of a response without a body, an explicit completion, and, briefly, the first flush of a
+/// response without a length (<see cref="HeldFlush"/>).
 /// </remarks>
 internal sealed class HeldResponse : IHttpResponseBodyFeature
 {
-    // A larger last write is sent except for this much. It needs little memory, and a small response stays one packet.
+    // At most this many bytes of the last write are deferred. The limit bounds memory use and still keeps a small response in one packet.
     private const int LongestEnd = 16 * 1024;
 
     private readonly HttpContext _context;
@@ -42,7 +42,9 @@ internal sealed class HeldResponse : IHttpResponseBodyFeature
 
     public PipeWriter Writer => _writer ??= new HeldWriter(this, _inner.Writer);
 
-    /// <summary>Whether to drop the body, because the request is a HEAD. Kestrel itself drops it only after the response has started.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the body is discarded because this is a HEAD request. Kestrel discards it only after the response has started.
+    /// </summary>
     public bool DropsBody => HttpMethods.IsHead(_context.Request.Method);
 
     private HttpResponse Response => _context.Response;
@@ -52,7 +54,7 @@ internal sealed class HeldResponse : IHttpResponseBodyFeature
         || Response.ContentLength == 0
         || Response.StatusCode is StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified;
 
-    // Kestrel sends unflushed data at the end, but not over HTTP/3. If other middleware has replaced the body, this is not certain.
+    // Kestrel sends unflushed data when the response completes, except over HTTP/3. That isn't guaranteed if other middleware has replaced the body.
     private bool FlushesItself =>
         HttpProtocol.IsHttp11(_context.Request.Protocol) && _inner.GetType().Assembly == typeof(KestrelServer).Assembly;
 
@@ -63,10 +65,10 @@ internal sealed class HeldResponse : IHttpResponseBodyFeature
         return held;
     }
 
-    /// <summary>The endpoint has written everything. A held flush now waits for the end.</summary>
+    /// <summary>Records that the endpoint has finished writing. A deferred flush now waits for the end of the response.</summary>
     public void OnEndpointReturned() => _firstFlush?.End();
 
-    /// <summary>Sends the end. From here on, the response is the server's own again.</summary>
+    /// <summary>Restores the original response body feature and sends the deferred end.</summary>
     public async ValueTask LetGoAsync()
     {
         _context.Features.Set(_inner);
@@ -81,7 +83,7 @@ internal sealed class HeldResponse : IHttpResponseBodyFeature
     public Task StartAsync(CancellationToken cancellationToken = default) =>
         HasNoBody ? Task.CompletedTask : _inner.StartAsync(cancellationToken);
 
-    // A file with a known length goes through the stream, so that its end is delayed too.
+    // A file with a known length is written through the stream, so that its end is also deferred.
     public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) =>
         Response.ContentLength is null && !HasNoBody
             ? AsItComes(_inner).SendFileAsync(path, offset, count, cancellationToken)
@@ -93,24 +95,24 @@ internal sealed class HeldResponse : IHttpResponseBodyFeature
         return Task.CompletedTask;
     }
 
-    /// <summary>Counts the bytes that will be written next. Returns true if the response ends with them.</summary>
+    /// <summary>Adds the size of the next write to the total, and returns whether that write completes the response.</summary>
     public bool Ends(long bytes)
     {
         _written += bytes;
         return HasNoBody || _written >= Response.ContentLength;
     }
 
-    /// <summary>Whether the whole response was written. It is then not flushed before the release.</summary>
+    /// <summary>Returns whether a flush is deferred, because the whole response has been written or the first flush is still pending.</summary>
     public bool HoldsFlush() => (_flushIsHeld |= Ends(0)) || _firstFlush is { IsHeld: true };
 
-    /// <summary>Whether the data of this flush may be the whole response, if its length is unknown.</summary>
+    /// <summary>Returns whether the response has no content length and the data written so far might be all of it.</summary>
     public bool MayBeAll() =>
         !_isStream && _firstFlush is null && Response.ContentLength is null && _written is > 0 and <= LongestEnd && FlushesItself;
 
-    /// <summary>Writes what may be the rest of the response, and delays the flush.</summary>
+    /// <summary>Writes data that might be the rest of the response, and defers the flush.</summary>
     public async ValueTask HoldFirstFlushAsync(ReadOnlyMemory<byte> rest, CancellationToken cancellationToken)
     {
-        // Not after the delay, because callbacks that set headers would then run on another thread than the endpoint's.
+        // Start the response before the delay. Otherwise, callbacks that set headers would run on the timer's thread, concurrently with the endpoint.
         await StartAsync(cancellationToken).ConfigureAwait(false);
         _inner.Writer.Write(rest.Span);
         if (Response.ContentLength is null)
@@ -119,24 +121,24 @@ internal sealed class HeldResponse : IHttpResponseBodyFeature
             await AsItComes(_inner.Writer).FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>More will be written, so the held data was not the whole response. Sends it.</summary>
+    /// <summary>Sends any deferred flush, because another write shows that the response wasn't complete. Returns <paramref name="inner"/>.</summary>
     public T WritesOn<T>(T inner)
     {
         _firstFlush?.Send();
         return inner;
     }
 
-    /// <summary>From here on, everything is sent as it is written.</summary>
+    /// <summary>Switches to streaming, so that data is sent as it's written. Returns <paramref name="inner"/>.</summary>
     public T AsItComes<T>(T inner)
     {
         _isStream = true;
         return WritesOn(inner);
     }
 
-    /// <summary>How many bytes of a last write of this length are sent at once.</summary>
+    /// <summary>Returns how many bytes of a final write with the specified length are sent immediately.</summary>
     public int GoesOut(int length) => HasNoBody ? 0 : Math.Max(0, length - LongestEnd);
 
-    /// <summary>Writes the end, and does not flush it.</summary>
+    /// <summary>Writes the end of the response without flushing it.</summary>
     public async ValueTask HoldAsync(ReadOnlyMemory<byte> end, CancellationToken cancellationToken)
     {
         await StartAsync(cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,6 @@
 namespace RedisLocking.AspNetCore.Responses;
 
-/// <summary>The body of the response as a stream, without its end. See <see cref="HeldResponse"/>.</summary>
+/// <summary>Exposes the response body as a stream that defers the end of the response. See <see cref="HeldResponse"/>.</summary>
 internal sealed class HeldStream(HeldResponse response, Stream inner) : Stream
 {
     public override bool CanRead => false;
@@ -17,18 +17,28 @@ internal sealed class HeldStream(HeldResponse response, Stream inner) : Stream
         set => throw new NotSupportedException();
     }
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        response.Ends(buffer.Length) ? WriteEndAsync(buffer, cancellationToken)
-        : response.MayBeAll() ? response.HoldFirstFlushAsync(buffer, cancellationToken)
-        : response.AsItComes(inner).WriteAsync(buffer, cancellationToken);
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (response.Ends(buffer.Length))
+            return WriteEndAsync(buffer, cancellationToken);
+
+        return response.MayBeAll()
+            ? response.HoldFirstFlushAsync(buffer, cancellationToken)
+            : response.AsItComes(inner).WriteAsync(buffer, cancellationToken);
+    }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override Task FlushAsync(CancellationToken cancellationToken) =>
-        response.HoldsFlush() ? Task.CompletedTask
-        : response.MayBeAll() ? response.HoldFirstFlushAsync(default, cancellationToken).AsTask()
-        : response.AsItComes(inner).FlushAsync(cancellationToken);
+    public override Task FlushAsync(CancellationToken cancellationToken)
+    {
+        if (response.HoldsFlush())
+            return Task.CompletedTask;
+
+        return response.MayBeAll()
+            ? response.HoldFirstFlushAsync(default, cancellationToken).AsTask()
+            : response.AsItComes(inner).FlushAsync(cancellationToken);
+    }
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {

@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 
 namespace RedisLocking.AspNetCore.Responses;
 
-/// <summary>The body of the response as a pipe, without its end. See <see cref="HeldResponse"/>.</summary>
+/// <summary>Exposes the response body as a pipe writer that defers the end of the response. See <see cref="HeldResponse"/>.</summary>
 internal sealed class HeldWriter(HeldResponse response, PipeWriter inner) : PipeWriter
 {
     public override bool CanGetUnflushedBytes => inner.CanGetUnflushedBytes;
@@ -20,19 +20,25 @@ internal sealed class HeldWriter(HeldResponse response, PipeWriter inner) : Pipe
         response.Ends(bytes);
     }
 
-    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
-        response.HoldsFlush() ? new ValueTask<FlushResult>(default(FlushResult))
-        : response.MayBeAll() ? HoldFirstAsync(default, cancellationToken)
-        : response.AsItComes(inner).FlushAsync(cancellationToken);
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        if (response.HoldsFlush())
+            return new ValueTask<FlushResult>(default(FlushResult));
 
-    public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default) =>
-        response.Ends(source.Length) ? WriteEndAsync(source, cancellationToken)
-        : response.MayBeAll() ? HoldFirstAsync(source, cancellationToken)
-        : response.AsItComes(inner).WriteAsync(source, cancellationToken);
+        return response.MayBeAll() ? HoldFirstAsync(default, cancellationToken) : response.AsItComes(inner).FlushAsync(cancellationToken);
+    }
+
+    public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default)
+    {
+        if (response.Ends(source.Length))
+            return WriteEndAsync(source, cancellationToken);
+
+        return response.MayBeAll() ? HoldFirstAsync(source, cancellationToken) : response.AsItComes(inner).WriteAsync(source, cancellationToken);
+    }
 
     public override void CancelPendingFlush() => inner.CancelPendingFlush();
 
-    // A writer that ends with an error aborts the response, so there is no end to delay.
+    // Completing the writer with an exception aborts the response, so there's no end to defer.
     public override void Complete(Exception? exception = null)
     {
         if (exception is null)

@@ -1,17 +1,17 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Creates the response of a request whose lock somebody else holds, for response types that can express this, such as
-/// <c>Result&lt;T&gt;</c>. If none is registered for the response type, the request throws <see cref="LockConflictException"/>.
+/// Creates the response for a request whose lock is held by another caller. Use it for response types that can represent a conflict, such as
+/// <c>Result&lt;T&gt;</c>. If no factory is registered for the response type, the request throws <see cref="LockConflictException"/>.
 /// </summary>
 /// <typeparam name="TResponse">The type of the response.</typeparam>
 /// <remarks>
-/// Register it as a singleton. If there are several, the last one is used. An open generic type serves all response types
-/// that its constraints allow: <c>services.AddSingleton(typeof(ILockConflictFactory&lt;&gt;), typeof(ResultOnConflict&lt;&gt;))</c>.
+/// Register the factory as a singleton. If multiple factories are registered, the last one is used. An open generic factory applies to all response
+/// types that satisfy its constraints: <c>services.AddSingleton(typeof(ILockConflictFactory&lt;&gt;), typeof(ResultOnConflict&lt;&gt;))</c>.
 /// </remarks>
 public interface ILockConflictFactory<out TResponse>
 {
     /// <summary>Creates the response.</summary>
-    /// <param name="conflict">The lock, and when to try again. The exception was not thrown.</param>
+    /// <param name="conflict">An exception that identifies the lock and specifies when to retry. The exception hasn't been thrown.</param>
     TResponse CreateResponse(LockConflictException conflict);
 }

@@ -12,9 +12,9 @@ using RedisLocking.Requests;
 namespace RedisLocking.DependencyInjection;
 
 /// <summary>
-/// Checks the locks of all requests, streams and notifications with a handler when the host starts. A mistake stops the start.
-/// Without a host, the mistake is found when the first such request is sent. Requests whose post-processors run without the
-/// lock are logged, because it depends on the post-processors whether that is a mistake.
+/// Validates the lock settings of all requests, streams, and notifications that have a handler. An error causes the host to fail at startup. Without
+/// a host, the error is detected when the first such request is sent. Post-processors that run without the lock cause only a warning, because whether
+/// that's an error depends on what they do.
 /// </summary>
 internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : IHostedService
 {
@@ -38,7 +38,8 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         {
             0 => Task.CompletedTask,
             1 => Task.FromException(mistakes[0]),
-            _ => Task.FromException(new InvalidOperationException(string.Join(Environment.NewLine, mistakes.Select(mistake => mistake.Message)), new AggregateException(mistakes))),
+            _ => Task.FromException(new InvalidOperationException(
+                string.Join(Environment.NewLine, mistakes.Select(mistake => mistake.Message)), new AggregateException(mistakes))),
         };
 
         bool IsRegistered(Type handler) => registered?.IsService(handler) ?? true;

@@ -8,19 +8,19 @@ using RedisLocking.Pipeline;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds locks to the pipeline of MediatR.</summary>
+/// <summary>Provides extension methods that add locking to the MediatR pipeline.</summary>
 public static class MediatRLockingExtensions
 {
     /// <summary>
-    /// Runs requests and streams with <see cref="LockedAttribute"/> or <see cref="ILockedRequest"/> under their locks. When the
-    /// host starts, all of them that have a handler are checked, and a mistake stops the start.
+    /// Runs requests and streams that have a <see cref="LockedAttribute"/> or implement <see cref="ILockedRequest"/> under their locks. Those that
+    /// have a handler are validated when the host starts, and invalid settings cause startup to fail.
     /// </summary>
-    /// <param name="services">The services. The call may come before or after <c>AddMediatR</c> and <c>AddRedisLocking</c>.</param>
+    /// <param name="services">The service collection. You can call this method before or after <c>AddMediatR</c> and <c>AddRedisLocking</c>.</param>
     /// <remarks>
-    /// The lock is held around all behaviors and processors, so also while one of them reads or commits. <see cref="AddLocking"/>
-    /// chooses another place.
+    /// The lock is held around all behaviors and processors, including while they read or commit. To choose a different position in the pipeline, use
+    /// <see cref="AddLocking"/>.
     /// </remarks>
-    [EditorBrowsable(EditorBrowsableState.Never)] // AddRedisLocks calls it by its name.
+    [EditorBrowsable(EditorBrowsableState.Never)] // AddRedisLocks calls this method by reflection.
     public static IServiceCollection AddMediatRLocking(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -29,12 +29,12 @@ public static class MediatRLockingExtensions
         return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
     }
 
-    /// <summary>Same as <see cref="AddMediatRLocking"/>, but takes the locks at this place among the behaviors.</summary>
+    /// <summary>Adds locking in the same way as <see cref="AddMediatRLocking"/>, but acquires the locks at this position among the behaviors.</summary>
     /// <param name="configuration">
-    /// The configuration of MediatR. Behaviors run in the order in which they are added. Add this one after the behaviors that
-    /// validate, and before one that opens a transaction, so that the lock is held until after the commit. Post-processors that are
-    /// added with <c>AddRequestPostProcessor</c> run after all behaviors, so after the release. To run them under the lock, register
-    /// them as services, and add <c>RequestPostProcessorBehavior&lt;,&gt;</c> after this behavior.
+    /// The MediatR configuration. Behaviors run in the order in which they're added. Add locking after validation behaviors and before a behavior
+    /// that opens a transaction, so that the lock is held until after the commit. Post-processors that are added with <c>AddRequestPostProcessor</c>
+    /// run after all behaviors, and therefore after the lock is released. To run them under the lock, register them as services and add
+    /// <c>RequestPostProcessorBehavior&lt;,&gt;</c> after this behavior.
     /// </param>
     public static MediatRServiceConfiguration AddLocking(this MediatRServiceConfiguration configuration)
     {
@@ -42,11 +42,12 @@ public static class MediatRLockingExtensions
         configuration.AddOpenBehavior(typeof(LockingBehavior<,>), ServiceLifetime.Singleton);
         configuration.AddOpenStreamBehavior(typeof(LockingStreamBehavior<,>), ServiceLifetime.Singleton);
 
-        // MediatR gives no access to the services here. It registers the contents of these lists once, and the list for streams
-        // last, so this behavior is the closest to the handler.
+        // MediatR doesn't expose the service collection here. It registers the contents of these lists once, with the stream list last, so this
+        // behavior is closest to the handler.
         configuration.StreamBehaviorsToRegister.Add(ServiceDescriptor.Singleton(typeof(IPipelineBehavior<,>), typeof(LeaseTokenBehavior<,>)));
         configuration.BehaviorsToRegister.Add(ServiceDescriptor.Singleton<ILockLeaseAccessor, LockLeaseAccessor>());
-        configuration.BehaviorsToRegister.Add(ServiceDescriptor.Singleton<IHostedService, LockedRequestsCheck>(services => new LockedRequestsCheck(services, configuration)));
+        configuration.BehaviorsToRegister.Add(
+            ServiceDescriptor.Singleton<IHostedService, LockedRequestsCheck>(services => new LockedRequestsCheck(services, configuration)));
         return configuration;
     }
 }

@@ -9,11 +9,13 @@ using RedisLocking.Requests;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Registers what refuses a locked request that nothing locks.</summary>
+/// <summary>Registers the guards that prevent a locked request from running without its lock.</summary>
 internal static class RequestGuards
 {
-    /// <summary>Guards each locked request that is loaded by now. The providers call it by its name (<c>AttributeGuards</c>).</summary>
-    /// <remarks>One open generic behavior would make the application's own <c>TryAdd</c> of a behavior do nothing.</remarks>
+    /// <summary>
+    /// Adds a guard for each locked request type that is currently loaded. The providers call this method by name (<c>AttributeGuards</c>).
+    /// </summary>
+    /// <remarks>A single open generic behavior would turn the application's <c>TryAdd</c> of a behavior into a no-op.</remarks>
     public static void Add(IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(MissingBehaviors)))
@@ -24,9 +26,11 @@ internal static class RequestGuards
         services.AddSingleton<IHostedService>(provider => new UnguardedRequestsCheck(services, provider));
         foreach (var behavior in LoadedTypes.ThatMayLock().SelectMany(RegisteredRequest.BehaviorsOf))
         {
-            var guard = behavior.GetGenericTypeDefinition() == typeof(IPipelineBehavior<,>) ? typeof(OutermostBehavior<,>) : typeof(OutermostStreamBehavior<,>);
+            var guard = behavior.GetGenericTypeDefinition() == typeof(IPipelineBehavior<,>)
+                ? typeof(OutermostBehavior<,>)
+                : typeof(OutermostStreamBehavior<,>);
 
-            // It comes first, because it tells the behavior that locks which scope the request has.
+            // The guard comes first, because it passes the request's service scope to the locking behavior.
             services.Insert(0, ServiceDescriptor.Transient(behavior, guard.MakeGenericType(behavior.GenericTypeArguments)));
         }
     }
@@ -51,7 +55,7 @@ internal static class RequestGuards
             AddOpenBehaviors(services, existing);
     }
 
-    /// <summary>Whether the service is implemented by one of these generic types.</summary>
+    /// <summary>Returns whether the service is implemented by one of the specified generic type definitions.</summary>
     public static bool IsOneOf(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
 

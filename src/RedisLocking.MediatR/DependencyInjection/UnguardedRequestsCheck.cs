@@ -6,13 +6,17 @@ using RedisLocking.Requests;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Stops the start if a locked request has neither a lock nor a guard: its assembly was loaded late, or the application has removed the behavior.</summary>
+/// <summary>
+/// Causes startup to fail if a locked request has neither a locking behavior nor a guard. That happens if its assembly was loaded late or the
+/// application removed the behavior.
+/// </summary>
 internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, IServiceProvider services) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var guarded = registrations
-            .Where(service => service.IsOneOf(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
+            .Where(service => service.IsOneOf(
+                typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
             .Select(service => service.ServiceType)
             .ToHashSet();
         AttributeWithoutReader.Refuse(services,

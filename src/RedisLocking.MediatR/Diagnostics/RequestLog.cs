@@ -3,14 +3,16 @@ using Microsoft.Extensions.Logging;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>
-/// The log messages of the behaviors, beside <see cref="Core.Attributes.Messages.MessageLog"/>, with the category
-/// <c>RedisLocking.MediatR</c>. The ids are stable, because alerts may use them.
+/// Defines the log messages that the behaviors use in addition to <see cref="Core.Attributes.Messages.MessageLog"/>, in the
+/// <c>RedisLocking.MediatR</c> category. Event IDs must not change, because alerts can depend on them.
 /// </summary>
 internal static partial class RequestLog
 {
     public const string Category = "RedisLocking.MediatR";
 
-    [LoggerMessage(2, LogLevel.Warning, "The locks of {Requests} are released before their post-processors run, because AddRequestPostProcessor puts those before all behaviors. If one of them saves or commits, register the post-processors as services and add RequestPostProcessorBehavior<,> after AddLocking()")]
+    [LoggerMessage(2, LogLevel.Warning,
+        "The locks of {Requests} are released before their post-processors run, because AddRequestPostProcessor puts those before all behaviors. "
+        + "If one of them saves or commits, register the post-processors as services and add RequestPostProcessorBehavior<,> after AddLocking()")]
     public static partial void PostProcessorsRunWithoutLock(this ILogger logger, string requests);
 
     [LoggerMessage(5, LogLevel.Warning,

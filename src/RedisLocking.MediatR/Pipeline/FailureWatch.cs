@@ -5,19 +5,20 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.Pipeline;
 
 /// <summary>
-/// Stands between the behaviors under the lock of a fenced request. Once the handler has begun, an exception prevents the commit, even
-/// if a behavior further out turns it into a result. An earlier one, such as that of a validator, leaves no half of the work.
+/// Observes exceptions between the behaviors that run under a fenced request's lock. After the handler has started, an exception prevents the commit,
+/// even if an outer behavior converts it to a result. An exception before that point, such as a validation error, leaves no partial work.
 /// </summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">The response.</typeparam>
+/// <typeparam name="TRequest">The type of the request.</typeparam>
+/// <typeparam name="TResponse">The type of the response.</typeparam>
 internal sealed class FailureWatch<TRequest, TResponse>(StrongBox<bool> hasHandlerBegun, bool isLast) : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
-    /// <summary>The behaviors for one request, each followed by a watch.</summary>
+    /// <summary>Returns the behaviors of one request, with an observer inserted after each of them.</summary>
     public static List<IPipelineBehavior<TRequest, TResponse>> After(List<IPipelineBehavior<TRequest, TResponse>> behaviors)
     {
         var hasHandlerBegun = new StrongBox<bool>();
-        return [.. behaviors.SelectMany((behavior, index) => new[] { behavior, new FailureWatch<TRequest, TResponse>(hasHandlerBegun, index == behaviors.Count - 1) })];
+        return [.. behaviors.SelectMany((behavior, index) =>
+            new[] { behavior, new FailureWatch<TRequest, TResponse>(hasHandlerBegun, index == behaviors.Count - 1) })];
     }
 
     public async Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)

@@ -5,22 +5,25 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.Pipeline;
 
 /// <summary>
-/// Runs directly before the handler, and cancels its token when the lease is lost. Without it, a behavior in between that
-/// calls <c>next()</c> without a token would give the handler the sender's token. It also sees the exception of a fenced handler
-/// before a behavior can turn it into a result, which would commit half of the work.
+/// Runs immediately before the handler, and cancels the handler's cancellation token when the lease is lost. Without it, a behavior that calls
+/// <c>next()</c> without a cancellation token would pass the sender's token to the handler. It also observes a fenced handler's exception before
+/// another behavior can convert it to a result, which would commit partial work.
 /// </summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">The response.</typeparam>
+/// <typeparam name="TRequest">The type of the request.</typeparam>
+/// <typeparam name="TResponse">The type of the response.</typeparam>
 internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
     private static readonly bool HasLock = typeof(TRequest).HasLock();
 
-    // A request of the same type that the handler sends has its own lease, or none.
+    // Use the innermost running request of this type, because a nested request of the same type has its own lease or none.
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        HasLock && RunningRequest.Find(static one => one is RunningMessage && one.MessageType == typeof(TRequest)) is RunningMessage { Lease: not null } locked
+        HasLock && FindRunningMessage() is RunningMessage { Lease: not null } locked
             ? HandleAsync(next, locked, cancellationToken)
             : next(cancellationToken);
+
+    private static RunningRequest? FindRunningMessage() =>
+        RunningRequest.Find(static running => running is RunningMessage && running.MessageType == typeof(TRequest));
 
     private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {

@@ -10,11 +10,11 @@ using RedisLocking.Requests;
 namespace RedisLocking;
 
 /// <summary>
-/// Handles a request under the locks of its <see cref="LockedAttribute"/> or <see cref="ILockedRequest"/>. The handler gets
-/// the lease from <see cref="ILockLeaseAccessor"/>. Requests without a lock are not affected.
+/// Handles a request under the locks that its <see cref="LockedAttribute"/> or <see cref="ILockedRequest"/> implementation specifies. The handler can
+/// get the lease from <see cref="ILockLeaseAccessor"/>. Requests without a lock aren't affected.
 /// </summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">The response.</typeparam>
+/// <typeparam name="TRequest">The type of the request.</typeparam>
+/// <typeparam name="TResponse">The type of the response.</typeparam>
 /// <remarks>
 /// <c>AddMediatRLocking()</c> or <c>cfg.AddLocking()</c> adds it to the pipeline. It reads the attributes of a request type once,
 /// when the first request is sent.
@@ -26,12 +26,14 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     private readonly MessageTypeLocks? _locks;
     private readonly Func<LockConflictException, TResponse>? _onConflict;
 
-    /// <summary>Creates the behavior for one type of request.</summary>
-    /// <param name="locks">The provider of the locks.</param>
-    /// <param name="conflictFactories">The last one creates the response to a conflict. If there is none, the conflict is thrown.</param>
-    /// <param name="policies">The policies that requests name. Null uses the defaults.</param>
-    /// <param name="loggerFactory">Creates the logger for requests that run without their lock.</param>
-    /// <exception cref="InvalidOperationException">The lock of the type is wrong. The message names the type and the reason.</exception>
+    /// <summary>Initializes the behavior for one request type.</summary>
+    /// <param name="locks">The lock provider.</param>
+    /// <param name="conflictFactories">
+    /// The conflict factories. The last one creates the response to a conflict. If there's none, the conflict is thrown.
+    /// </param>
+    /// <param name="policies">The policies that requests can refer to, or null to use the defaults.</param>
+    /// <param name="loggerFactory">The factory that creates the logger for requests that run without their lock.</param>
+    /// <exception cref="InvalidOperationException">The lock settings of the type are invalid. The message includes the type and the reason.</exception>
     public LockingBehavior(
         ILockProvider locks,
         IEnumerable<ILockConflictFactory<TResponse>> conflictFactories,
@@ -46,13 +48,13 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
 
     /// <summary>Acquires the locks, calls the rest of the pipeline, and releases the locks.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="next">The rest of the pipeline. Its token is cancelled when the lease is lost.</param>
-    /// <param name="cancellationToken">Cancels the wait and the rest of the pipeline.</param>
-    /// <exception cref="LockConflictException">Somebody else holds the lock, and no conflict factory is registered.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer, and the policy is not to proceed.</exception>
-    /// <exception cref="LockLostException">The lease was lost, and either the handler stopped because of it or the policy is to abort.</exception>
-    /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
-    /// <exception cref="LockHeldByFlowException">The flow that sends the request already holds the lock.</exception>
+    /// <param name="next">The rest of the pipeline. Its cancellation token is canceled when the lease is lost.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and the rest of the pipeline.</param>
+    /// <exception cref="LockConflictException">Another caller holds the lock, and no conflict factory is registered.</exception>
+    /// <exception cref="LockUnavailableException">The lock store is unavailable, and the policy doesn't allow proceeding without the lock.</exception>
+    /// <exception cref="LockLostException">The lease was lost, and either the loss canceled the handler or the policy is to abort.</exception>
+    /// <exception cref="LockTemplateValueException">A value in the request can't be used in a lock name.</exception>
+    /// <exception cref="LockHeldByFlowException">The async flow that sends the request already holds the lock.</exception>
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         _locks is null ? next(cancellationToken) : _locks.Begin(request, FindScope(_locks), cancellationToken).HandleAsync(token => next(token), _onConflict);
 

@@ -11,18 +11,18 @@ using RedisLocking.Requests;
 namespace RedisLocking;
 
 /// <summary>
-/// Same as <see cref="LockingBehavior{TRequest, TResponse}"/>, for requests with a stream of responses. The locks are acquired
-/// when the first item is requested, and held until the stream ends or its reader disposes it.
+/// Handles a stream request under its locks, as <see cref="LockingBehavior{TRequest, TResponse}"/> does for other requests. The locks are acquired
+/// when the first item is requested, and held until the stream completes or its enumerator is disposed.
 /// </summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">An item of the stream.</typeparam>
+/// <typeparam name="TRequest">The type of the request.</typeparam>
+/// <typeparam name="TResponse">The type of the items in the stream.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
     private readonly MessageTypeLocks? _locks;
 
-    /// <summary>Creates the behavior for one type of request.</summary>
+    /// <summary>Initializes the behavior for one request type.</summary>
     /// <inheritdoc cref="LockingBehavior{TRequest, TResponse}(ILockProvider, IEnumerable{ILockConflictFactory{TResponse}}, IOptions{LockPolicies}, ILoggerFactory)"/>
     public LockingStreamBehavior(ILockProvider locks, IOptions<LockPolicies>? policies = null, ILoggerFactory? loggerFactory = null)
     {
@@ -32,19 +32,19 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
             throw RegisteredRequest.FencedStream(typeof(TRequest));
     }
 
-    /// <summary>Returns the stream. The reader of the stream gets the exceptions of the lock.</summary>
+    /// <summary>Returns the stream. Locking exceptions are thrown while the stream is enumerated.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="next">The rest of the pipeline. The token of its stream is cancelled when the lease is lost.</param>
-    /// <param name="cancellationToken">Cancels the wait and the stream.</param>
-    /// <exception cref="LockConflictException">Somebody else holds the lock.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer, and the policy is not to proceed.</exception>
-    /// <exception cref="LockLostException">The lease was lost, and either the stream stopped because of it or the policy is to abort.</exception>
-    /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
-    /// <exception cref="LockHeldByFlowException">The flow that reads the stream already holds the lock.</exception>
+    /// <param name="next">The rest of the pipeline. The cancellation token of its stream is canceled when the lease is lost.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and the stream.</param>
+    /// <exception cref="LockConflictException">Another caller holds the lock.</exception>
+    /// <exception cref="LockUnavailableException">The lock store is unavailable, and the policy doesn't allow proceeding without the lock.</exception>
+    /// <exception cref="LockLostException">The lease was lost, and either the loss canceled the stream or the policy is to abort.</exception>
+    /// <exception cref="LockTemplateValueException">A value in the request can't be used in a lock name.</exception>
+    /// <exception cref="LockHeldByFlowException">The async flow that reads the stream already holds the lock.</exception>
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         _locks is null ? next() : StreamLockedAsync(_locks, request, next, cancellationToken);
 
-    // Each reader of the stream takes the locks for itself.
+    // Each enumeration of the stream acquires the locks separately.
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
         MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -8,26 +8,26 @@ using RedisLocking.Requests;
 
 namespace RedisLocking.Pipeline;
 
-/// <summary>Decides, once for each type of locked request, what happens if its pipeline has no behavior that takes the lock.</summary>
-/// <param name="registrations">What the application has registered.</param>
+/// <summary>Decides once for each locked request type what happens if its pipeline has no behavior that acquires the lock.</summary>
+/// <param name="registrations">The application's service registrations.</param>
 /// <param name="services">The application's services.</param>
-/// <param name="supplies">True after <c>AddMediatRLocking</c>: the behavior is supplied. Otherwise the request is refused.</param>
+/// <param name="supplies">True to supply the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
 internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool supplies)
 {
     private readonly ConcurrentDictionary<Type, object?> _decided = new();
     private readonly ConcurrentDictionary<Type, bool> _reportedOrders = new();
 
-    /// <summary>Returns the behavior that the caller must run, or null if something further in takes the lock.</summary>
-    /// <exception cref="InvalidOperationException">Nothing takes the lock.</exception>
+    /// <summary>Returns the behavior that the caller must run, or null if an inner behavior acquires the lock.</summary>
+    /// <exception cref="InvalidOperationException">No behavior acquires the lock.</exception>
     public TLocking? Find<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior =>
         (TLocking?)_decided.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
 
-    /// <summary>Whether the pipelines of the request have the behavior that knows the sender's scope.</summary>
+    /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
     public bool KnowsScopeOf(Type request) => supplies || RegisteredRequest.BehaviorsOf(request).All(behavior => registrations.Any(service =>
         service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments)));
 
-    // Another container may have more behaviors than the registrations, or wrap them in decorators. So both are asked.
+    // Another container can have more behaviors than the service collection, or wrap them in decorators, so both are checked.
     private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {
@@ -47,7 +47,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         if (AttributeWithoutReader.OnRequest(request).FindRefusal(services) is not { } refusal)
             return null;
 
-        // A test without a host cannot have called AddRedisLocks.
+        // A test that has no host can't have called AddRedisLocks.
         return TestHost.SkipsHost(services)
             ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services), Options.Create(AsRecommended()))
             : throw new InvalidOperationException(refusal);

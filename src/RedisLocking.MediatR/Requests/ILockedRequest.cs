@@ -1,12 +1,12 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A request that computes the name of its lock, for names that a template cannot express. Add a <see cref="LockedAttribute"/>
-/// without templates to set the policy or sharing: <c>[Locked(Policy = "patient")]</c>.
+/// Represents a request that computes its own lock name. Use it for names that a template can't express. To set the policy or share a held lock, add
+/// a <see cref="LockedAttribute"/> without templates: <c>[Locked(Policy = "patient")]</c>.
 /// </summary>
 public interface ILockedRequest : ILockedMessage
 {
-    /// <summary>The lock under which the request is handled. It is read once each time the request is sent.</summary>
+    /// <summary>Gets the name of the lock that is held while the request is handled. The property is read once each time the request is sent.</summary>
     new LockName LockName { get; }
 
     /// <inheritdoc/>

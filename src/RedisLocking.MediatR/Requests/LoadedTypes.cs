@@ -4,11 +4,11 @@ namespace RedisLocking.Requests;
 
 internal static class LoadedTypes
 {
-    /// <summary>The types of all loaded assemblies that know the attributes.</summary>
+    /// <summary>Returns the types in all loaded assemblies that reference a package with locking attributes.</summary>
     public static IEnumerable<Type> ThatMayLock() =>
         FromAssembliesThatReference("RedisLocking.Abstractions", "RedisLocking.AspNetCore", "RedisLocking.EntityFrameworkCore");
 
-    /// <summary>The types of all loaded assemblies that can declare a handler.</summary>
+    /// <summary>Returns the types in all loaded assemblies that can declare a handler.</summary>
     public static IEnumerable<Type> ThatUseMediatR() => FromAssembliesThatReference("MediatR");
 
     private static IEnumerable<Type> FromAssembliesThatReference(params string[] names) =>

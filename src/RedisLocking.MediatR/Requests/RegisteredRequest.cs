@@ -5,14 +5,14 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Requests;
 
-/// <summary>Finds mistakes in the locks of the request types that the application handles.</summary>
+/// <summary>Validates the lock settings of the request types that the application handles.</summary>
 internal static class RegisteredRequest
 {
-    /// <param name="type">Any type.</param>
+    /// <param name="type">The type to validate.</param>
     /// <param name="policies">The policies of the application.</param>
-    /// <param name="isRegistered">Whether the application has a service of that type.</param>
-    /// <param name="checkSetUp">Throws if the application has not registered what the request needs.</param>
-    /// <returns>Null if there is no mistake, or if the type has no lock or no handler.</returns>
+    /// <param name="isRegistered">A function that returns whether a service type is registered.</param>
+    /// <param name="checkSetUp">A callback that throws if the application hasn't registered the services that the request needs.</param>
+    /// <returns>The error, or null if the settings are valid or the type has no lock or no handler.</returns>
     public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> checkSetUp) =>
         IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, checkSetUp) : null;
 
@@ -26,7 +26,7 @@ internal static class RegisteredRequest
     public static LockedMessageException WithoutScope(Type type) =>
         new(type, "it is [Fenced], but the behavior that locks does not know the services of its handler; call builder.AddRedisLocks()");
 
-    /// <summary>Finds an attribute that has no effect, on a request, a notification or a handler of the application.</summary>
+    /// <summary>Finds an attribute that has no effect on one of the application's requests, notifications, or handlers.</summary>
     public static AttributeWithoutReader? FindUnread(Type type, Func<Type, bool> isRegistered)
     {
         if (!IsConcrete(type))
@@ -34,27 +34,34 @@ internal static class RegisteredRequest
         if (IsHandled(type, isRegistered))
         {
             return IsIdempotent(type)
-                ? new(AttributePlaces.MediatRRequests, AttributeWithoutReader.Idempotent, $"The request {type.FullName} is [Idempotent], which only endpoints can be. Put the attribute on the endpoint that sends it.")
+                ? new(AttributePlaces.MediatRRequests, AttributeWithoutReader.Idempotent,
+                    $"The request {type.FullName} is [Idempotent], which only endpoints can be. Put the attribute on the endpoint that sends it.")
                 : null;
         }
 
         if (type.IsAssignableTo(typeof(INotification)) && type.HasLock() && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
             return Unread(AttributeWithoutReader.NameOn(type), "it is a notification, which has no pipeline, so nothing would take the lock; let its handlers send a request with the lock");
-        return type.GetInterfaces().Where(implemented => IsHandler(implemented) && isRegistered(implemented)).Select(handler => FindOnHandler(type, handler)).OfType<string>().FirstOrDefault() is { } name
+        var misplaced = type.GetInterfaces()
+            .Where(implemented => IsHandler(implemented) && isRegistered(implemented))
+            .Select(handler => FindOnHandler(type, handler))
+            .OfType<string>()
+            .FirstOrDefault();
+        return misplaced is { } name
             ? Unread(name, $"[{name}] is on a handler, where it has no effect; put it on the request")
             : null;
 
-        AttributeWithoutReader Unread(string attribute, string mistake) => new(AttributePlaces.Services, attribute, new LockedMessageException(type, mistake).Message);
+        AttributeWithoutReader Unread(string attribute, string mistake) =>
+            new(AttributePlaces.Services, attribute, new LockedMessageException(type, mistake).Message);
     }
 
-    /// <summary>Whether the application handles requests of this type under a lock and has a post-processor for them.</summary>
+    /// <summary>Returns whether the application handles requests of this type under a lock and has a post-processor for them.</summary>
     public static bool HasPostProcessor(Type type, Func<Type, bool> isRegistered) =>
         IsConcrete(type) && type.HasLock()
         && type.GetInterfaces().Any(implemented =>
             HandlerOf(type, implemented) is { } handler && isRegistered(handler)
             && ResponseOf(implemented) is { } response && isRegistered(typeof(IRequestPostProcessor<,>).MakeGenericType(type, response)));
 
-    /// <summary>The service types of the behaviors in the pipelines of a locked request. Other types have none.</summary>
+    /// <summary>Returns the service types of the behaviors in a locked request's pipelines. For other types, the result is empty.</summary>
     public static IEnumerable<Type> BehaviorsOf(Type type) =>
         from implemented in IsConcrete(type) ? type.GetInterfaces() : []
         where HandlerOf(type, implemented) is not null && type.HasLock()
@@ -69,29 +76,35 @@ internal static class RegisteredRequest
         where handler is not null && type.HasLock()
         select handler;
 
-    // Null for a stream, which has no post-processors.
-    private static Type? ResponseOf(Type implemented) =>
-        implemented == typeof(IRequest) ? typeof(Unit)
-        : implemented.GetGenericTypeDefinition() == typeof(IRequest<>) ? implemented.GetGenericArguments()[0]
-        : null;
+    // Returns null for a stream request, which has no post-processors.
+    private static Type? ResponseOf(Type implemented)
+    {
+        if (implemented == typeof(IRequest))
+            return typeof(Unit);
+
+        return implemented.GetGenericTypeDefinition() == typeof(IRequest<>) ? implemented.GetGenericArguments()[0] : null;
+    }
 
     private static bool IsConcrete(Type type) => !type.IsAbstract && !type.ContainsGenericParameters;
 
     private static bool IsHandled(Type type, Func<Type, bool> isRegistered) =>
         type.GetInterfaces().Any(implemented => HandlerOf(type, implemented) is { } handler && isRegistered(handler));
 
-    // By its name, because the attribute is in a package that this one does not need.
+    // Compare by name, because the attribute is in a package that this package doesn't reference.
     private static bool IsIdempotent(Type? type) =>
-        type is not null && (type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "RedisLocking.IdempotentAttribute") || IsIdempotent(type.BaseType));
+        type is not null
+        && (type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "RedisLocking.IdempotentAttribute") || IsIdempotent(type.BaseType));
 
-    // On the method, an attribute is harmless if the request has it too.
+    // An attribute on the Handle method is harmless if the request also has it.
     private static string? FindOnHandler(Type type, Type handler)
     {
         var request = handler.GenericTypeArguments[0];
-        return !request.IsFenced() && HandleHas(typeof(IFencedWork)) ? AttributeWithoutReader.Fenced
-            : type.HasLock() ? AttributeWithoutReader.NameOn(type)
-            : !request.HasLock() && HandleHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked
-            : null;
+        if (!request.IsFenced() && HandleHas(typeof(IFencedWork)))
+            return AttributeWithoutReader.Fenced;
+        if (type.HasLock())
+            return AttributeWithoutReader.NameOn(type);
+
+        return !request.HasLock() && HandleHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked : null;
 
         bool HandleHas(Type attribute) => type.GetInterfaceMap(handler).TargetMethods.Any(handle => handle.IsDefined(attribute, inherit: true));
     }
@@ -104,10 +117,11 @@ internal static class RegisteredRequest
             return null;
 
         var definition = implemented.GetGenericTypeDefinition();
-        var handler = definition == typeof(IRequest<>) ? typeof(IRequestHandler<,>)
-            : definition == typeof(IStreamRequest<>) ? typeof(IStreamRequestHandler<,>)
-            : null;
-        return handler?.MakeGenericType(request, implemented.GetGenericArguments()[0]);
+        var response = implemented.GetGenericArguments()[0];
+        if (definition == typeof(IRequest<>))
+            return typeof(IRequestHandler<,>).MakeGenericType(request, response);
+
+        return definition == typeof(IStreamRequest<>) ? typeof(IStreamRequestHandler<,>).MakeGenericType(request, response) : null;
     }
 
     public static bool IsHandler(Type implemented) =>

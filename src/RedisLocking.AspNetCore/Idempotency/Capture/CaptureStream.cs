@@ -3,20 +3,23 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Holds the body of a response in memory. A body that is too large or a stream of events is passed on as it comes.</summary>
+/// <summary>Buffers a response body in memory. A body that is too large, or an event stream, is forwarded to the client as it's written.</summary>
 internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedHead head, int maxBytes, Action? onStream) : Stream
 {
     private const string Events = "text/event-stream";
 
     private readonly MemoryStream _held = new();
 
-    /// <summary>Whether the client already has a part of the answer.</summary>
+    /// <summary>Gets a value indicating whether part of the response has been forwarded to the client.</summary>
     public bool IsPassedOn { get; private set; }
 
-    /// <summary>Whether the parts of the answer reach the client as they come.</summary>
+    /// <summary>Gets a value indicating whether the response is streamed to the client instead of buffered.</summary>
     public bool IsStream { get; private set; }
 
-    /// <summary>Whether no write can complete the response for the client. Without a length, the server sends the end after all middleware.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the client sees the end of the response only after the middleware returns. If a response has no length, the
+    /// server sends its end after all middleware has run.
+    /// </summary>
     public bool HoldsEnd => !MustPassOn && !(response.ContentLength > maxBytes);
 
     public ReadOnlyMemory<byte> Held => _held.GetBuffer().AsMemory(0, (int)_held.Length);
@@ -61,27 +64,27 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
             await inner.Stream.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Lets each part reach the client at once.</summary>
+    /// <summary>Switches to streaming, so that each write reaches the client immediately.</summary>
     public void BeginStream()
     {
         IsStream = true;
         onStream?.Invoke();
     }
 
-    /// <summary>Sends what is held, if the response turns out to be no answer that can be kept.</summary>
+    /// <summary>Forwards the buffered data if the response has turned out to be a stream or too large to store.</summary>
     public async ValueTask PassOnIfNeededAsync(CancellationToken cancellationToken)
     {
         if (IsPassedOn || !MustPassOn)
             return;
 
-        BeginStream(); // It may refuse the stream.
+        BeginStream(); // The callback throws if streaming isn't allowed.
         IsPassedOn = true;
         head.FixIfStarted();
         await inner.Stream.WriteAsync(Held, cancellationToken).ConfigureAwait(false);
         _held.SetLength(0);
     }
 
-    // A synchronous write cannot pass on what is held. The next asynchronous call does.
+    // A synchronous write can't forward the buffered data. The next asynchronous call does that.
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         head.StartAsync().GetAwaiter().GetResult();

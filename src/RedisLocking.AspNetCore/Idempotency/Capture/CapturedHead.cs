@@ -4,11 +4,14 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// The head of a captured response. It starts with the first write, like that of a server, although nothing is sent yet. The headers
-/// that callbacks set at the start are therefore part of the stored answer, and an error handler can see that half an answer exists.
+/// Represents the status and headers of a captured response. As on a web server, the response starts with the first write, although nothing is sent
+/// yet. Headers that <c>OnStarting</c> callbacks set are therefore stored, and an error handler can detect a partially written response.
 /// </summary>
-/// <param name="inner">The head of the server, or of a capture further out.</param>
-/// <param name="isFixedByStart">Whether it refuses a status and callbacks once it has started. Otherwise it waits for <see cref="FixIfStarted"/>.</param>
+/// <param name="inner">The feature of the web server or of an outer capture.</param>
+/// <param name="isFixedByStart">
+/// Whether setting the status or adding a callback throws as soon as the response has started. If false, that happens only after
+/// <see cref="FixIfStarted"/>.
+/// </param>
 internal sealed class CapturedHead(IHttpResponseFeature inner, bool isFixedByStart) : IHttpResponseFeature
 {
     private readonly List<(Func<object, Task> Callback, object State)> _starting = [];
@@ -37,7 +40,7 @@ internal sealed class CapturedHead(IHttpResponseFeature inner, bool isFixedBySta
         set => inner.Headers = value;
     }
 
-#pragma warning disable CS0618 // The interface still has it.
+#pragma warning disable CS0618 // The member is obsolete, but the interface requires it.
     public Stream Body
     {
         get => inner.Body;
@@ -55,7 +58,7 @@ internal sealed class CapturedHead(IHttpResponseFeature inner, bool isFixedBySta
 
     public void OnCompleted(Func<object, Task> callback, object state) => inner.OnCompleted(callback, state);
 
-    /// <summary>Runs the callbacks, the last one first, as a server does. A later call runs those that were added since.</summary>
+    /// <summary>Runs the callbacks in reverse order, as a web server does. A later call runs any callbacks that were added in between.</summary>
     public async Task StartAsync()
     {
         while (_starting.Count > 0)
@@ -69,10 +72,10 @@ internal sealed class CapturedHead(IHttpResponseFeature inner, bool isFixedBySta
         _isFixed |= isFixedByStart;
     }
 
-    /// <summary>Refuses a status and callbacks from now on, if a part of the body exists.</summary>
+    /// <summary>Makes later attempts to set the status or add a callback throw, if the response has started.</summary>
     public void FixIfStarted() => _isFixed = _hasStarted;
 
-    /// <summary>Leaves the callbacks that have not run to the server, for the error that is answered instead.</summary>
+    /// <summary>Transfers the callbacks that haven't run to the web server, so that they apply to the error response that is sent instead.</summary>
     public void PassOnCallbacks()
     {
         if (!inner.HasStarted)

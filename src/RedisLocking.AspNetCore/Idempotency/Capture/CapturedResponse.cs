@@ -7,15 +7,13 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>
-/// Holds a response back until its answer is stored. A client therefore never has an answer that a repeated request does
-/// not get.
-/// </summary>
+/// <summary>Buffers a response until it's stored, so that a client never receives a response that a duplicate request wouldn't receive.</summary>
 internal sealed class CapturedResponse : StreamResponseBodyFeature
 {
-    // They belong to a connection or a moment. The server sets them for each answer.
+    // These headers are specific to a connection or a point in time. The web server sets them for each response.
     private static readonly HashSet<string> OfConnection = new(
-        ["Alt-Svc", "Connection", "Content-Length", "Date", "Keep-Alive", "Proxy-Connection", "Server", "Trailer", "Transfer-Encoding", "Upgrade"], StringComparer.OrdinalIgnoreCase);
+        ["Alt-Svc", "Connection", "Content-Length", "Date", "Keep-Alive", "Proxy-Connection", "Server", "Trailer", "Transfer-Encoding", "Upgrade"],
+        StringComparer.OrdinalIgnoreCase);
 
     private readonly HttpContext _context;
     private readonly IHttpResponseBodyFeature _innerBody;
@@ -39,25 +37,29 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
             : new Dictionary<string, StringValues>(innerHead.Headers, StringComparer.OrdinalIgnoreCase);
     }
 
-    /// <summary>Whether the client already has a part of the answer.</summary>
+    /// <summary>Gets a value indicating whether part of the response has been forwarded to the client.</summary>
     public bool IsPassedOn => _stream.IsPassedOn;
 
-    /// <summary>Whether the parts of the answer reach the client as they come.</summary>
+    /// <summary>Gets a value indicating whether the response is streamed to the client instead of buffered.</summary>
     public bool IsStream => _stream.IsStream;
 
     /// <inheritdoc cref="CaptureStream.HoldsEnd"/>
     public bool HoldsEnd => _stream.HoldsEnd;
 
-    /// <summary>What is kept of an answer that was passed on.</summary>
+    /// <summary>Gets the status without headers or a body, which is all that is stored of a forwarded or truncated response.</summary>
     public KeptAnswer WithoutBody => new(_innerHead.StatusCode, [], Body: null);
 
     /// <param name="context">The request.</param>
-    /// <param name="maxBytes">The largest body that is held back.</param>
-    /// <param name="onStream">Called when the answer turns out to be a stream, or larger. It can be called several times. If it throws, nothing is passed on.</param>
-    /// <param name="fixesHead">Whether the first write fixes the status. Otherwise the status can change while the answer is held back.</param>
+    /// <param name="maxBytes">The maximum size of a buffered body.</param>
+    /// <param name="onStream">
+    /// A callback that is invoked, possibly multiple times, when the response turns out to be a stream or too large. If it throws, nothing is
+    /// forwarded.
+    /// </param>
+    /// <param name="fixesHead">Whether the first write freezes the status. If false, the status can change while the response is buffered.</param>
     public static CapturedResponse Begin(HttpContext context, int maxBytes, Action? onStream = null, bool fixesHead = false)
     {
-        var (body, innerHead) = (context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), context.Features.GetRequiredFeature<IHttpResponseFeature>());
+        var body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
+        var innerHead = context.Features.GetRequiredFeature<IHttpResponseFeature>();
         var head = new CapturedHead(innerHead, fixesHead);
         var captured = new CapturedResponse(context, body, innerHead, head, new CaptureStream(context.Response, body, head, maxBytes, onStream));
         context.Features.Set<IHttpResponseFeature>(head);
@@ -67,7 +69,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
 
     public override void DisableBuffering()
     {
-        // Blazor streams the rendering of a page, which ends like any other answer.
+        // Blazor disables buffering for streaming rendering, but the page is finite and can be stored like any other response.
         if (_context.GetEndpoint()?.Metadata.GetMetadata<ComponentTypeMetadata>() is not null)
             return;
 
@@ -75,7 +77,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         base.DisableBuffering();
     }
 
-    /// <summary>The whole answer, once the endpoint has written it. It has no body if that was passed on.</summary>
+    /// <summary>Returns the complete response after the endpoint has written it. The result has no body if the body was forwarded.</summary>
     public async Task<KeptAnswer> EndAsync()
     {
         await Writer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
@@ -84,14 +86,15 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         if (IsPassedOn)
             return WithoutBody;
 
-        // Middleware sets its headers for a replay too. But the nonce of a content security policy must be the one in the body.
+        // Skip headers that outer middleware set, because it also sets them for a replay. The content security policy is always stored, because its
+        // nonce must match the one in the body.
         var headers = _innerHead.Headers.Where(header =>
             header.Key.StartsWith(HeaderNames.ContentSecurityPolicy, StringComparison.OrdinalIgnoreCase)
             || (!OfConnection.Contains(header.Key) && !(_headersBefore.TryGetValue(header.Key, out var before) && before == header.Value)));
         return new KeptAnswer(_innerHead.StatusCode, [.. headers], _stream.Held);
     }
 
-    /// <summary>Gives the response back to the server.</summary>
+    /// <summary>Restores the original response features.</summary>
     public void Leave()
     {
         _head.PassOnCallbacks();
@@ -99,7 +102,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         _context.Features.Set(_innerBody);
     }
 
-    /// <summary>Removes the status and the headers that the endpoint has set, so that another answer can be given.</summary>
+    /// <summary>Resets the status and headers that the endpoint set, so that a different response can be sent.</summary>
     public void Undo()
     {
         _innerHead.StatusCode = _statusBefore;

@@ -4,15 +4,15 @@ using Microsoft.Net.Http.Headers;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Recognizes an answer that is not whole, although the endpoint has returned. ASP.NET Core swallows the cancellation of a result,
-/// and an error handler may swallow its failure.
+/// Detects a response that is incomplete even though the endpoint returned normally. ASP.NET Core swallows the cancellation of a result, and an error
+/// handler might swallow its exception.
 /// </summary>
 internal static class CutOffAnswers
 {
-    /// <param name="answer">The answer.</param>
-    /// <param name="length">The length that the endpoint has declared.</param>
-    /// <param name="cancelledBeforeStart">Whether the request was cancelled when the response started.</param>
-    /// <param name="cancelled">Whether the request was cancelled at all.</param>
+    /// <param name="answer">The captured response.</param>
+    /// <param name="length">The content length that the endpoint declared, if any.</param>
+    /// <param name="cancelledBeforeStart">Whether the request was already canceled when the response started.</param>
+    /// <param name="cancelled">Whether the request was canceled at any time.</param>
     public static bool IsCutOff(KeptAnswer answer, long? length, bool cancelledBeforeStart, bool cancelled)
     {
         if (answer.Body is not { } body || !KeptAnswer.HasBody(answer.Status))
@@ -24,16 +24,20 @@ internal static class CutOffAnswers
         if (format is "JSON" && ContentCodings.Decode(answer)?.Body is { } json)
             return json.IsEmpty ? cancelled : EndsTooEarly(json.Span);
 
-        // ASP.NET Core writes strings, views and XML without looking at the token.
-        return cancelled && !(cancelledBeforeStart && format is null or "PLAIN" or "HTML" or "XML");
+        // ASP.NET Core ignores the cancellation token when it writes strings, views, and XML.
+        var ignoresCancellation = format is null or "PLAIN" or "HTML" or "XML";
+        return cancelled && !(cancelledBeforeStart && ignoresCancellation);
     }
 
     private static string? FormatOf(KeptAnswer answer) =>
-        MediaTypeHeaderValue.TryParse(answer.Header(HeaderNames.ContentType), out var type) ? (type.Suffix.Value ?? type.SubType.Value)?.ToUpperInvariant() : null;
+        MediaTypeHeaderValue.TryParse(answer.Header(HeaderNames.ContentType), out var type)
+            ? (type.Suffix.Value ?? type.SubType.Value)?.ToUpperInvariant()
+            : null;
 
     private static bool EndsTooEarly(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = int.MaxValue }));
+        var options = new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = int.MaxValue };
+        var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(options));
         try
         {
             while (reader.Read())
@@ -46,7 +50,7 @@ internal static class CutOffAnswers
         }
         catch (JsonException)
         {
-            return false; // The endpoint sends something else under this content type.
+            return false; // The body isn't JSON, despite its content type.
         }
     }
 }

@@ -4,12 +4,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Fixes the status of an endpoint that throws after its first write. An error handler then fails as it does on a server. Otherwise it would
-/// write into half an answer, which would be stored.
+/// Freezes the status if an endpoint throws after its first write, so that an error handler fails as it would without the capture. Otherwise, the
+/// error handler would append to the partial response, and the result would be stored.
 /// </summary>
 internal static class HalfAnswers
 {
-    /// <summary>Returns what runs the endpoint, and notices its failure.</summary>
+    /// <summary>Wraps the endpoint in a delegate that freezes the status if the endpoint throws.</summary>
     public static RequestDelegate Watch(RequestDelegate run) => async context =>
     {
         try
@@ -24,7 +24,7 @@ internal static class HalfAnswers
     };
 
     /// <param name="context">The request.</param>
-    /// <param name="failure">What the handler has thrown, or null.</param>
+    /// <param name="failure">The exception that the handler threw, or null if it succeeded.</param>
     public static void OnEnd(HttpContext context, Exception? failure)
     {
         if (failure is not null && context.Features.Get<IHttpResponseFeature>() is CapturedHead head)

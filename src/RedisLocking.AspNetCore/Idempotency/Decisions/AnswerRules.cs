@@ -2,33 +2,36 @@ using RedisLocking.AspNetCore.Diagnostics;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Decides whether an answer is stored, and what is then sent and counted. Nothing here has a side effect.</summary>
+/// <summary>Decides whether a response is stored, and what is then sent and reported. The methods have no side effects.</summary>
 internal static class AnswerRules
 {
-    /// <summary>Whether the answer is final, so that it is stored and a repeated request does not run.</summary>
+    /// <summary>Returns whether the response is final. A final response is stored, and prevents a duplicate request from running.</summary>
     public static bool ShouldStore(AnswerState state, IdempotencyPolicy policy, KeptAnswer answer) => state switch
     {
-        // Only the transaction knows whether the work is done.
+        // Only the outcome of the transaction determines whether the work is done.
         { Stage: AnswerStage.HeldBack or AnswerStage.Committing } => false,
 
-        // Middleware may still change the form of a committed answer.
+        // Middleware can still change the representation of a committed response.
         { Copy: DataCopy.FencedAnswer } => answer is { IsSuccess: true, Body: not null },
         { Copy: DataCopy.FencedStatus } => answer.IsSuccess,
 
-        // A success or a redirect without the handler comes from middleware or a filter that may have done the work in its place.
+        // A success or redirect that bypassed the handler comes from middleware or a filter, which might have done the work instead.
         { Stage: AnswerStage.BeforeHandler or AnswerStage.CommittedBeforeHandler } =>
             state.Reason is DiscardReason.None && answer.IsSuccess && policy.Keeps(answer.Status),
 
-        // A failure after the endpoint's own commit must not replace the answer that was committed.
+        // A failure after the endpoint's own commit must not replace the committed response.
         _ when policy.AtMostOnce => state.Copy is DataCopy.None || policy.Keeps(answer.Status),
         _ => state.Reason is DiscardReason.None && policy.Keeps(answer.Status),
     };
 
-    /// <summary>Whether a fenced transaction writes the answer. If middleware repeats the endpoint after a failed commit, the new transaction does.</summary>
+    /// <summary>
+    /// Returns whether a fenced transaction writes the response. If middleware retries the endpoint after a failed commit, the new transaction writes
+    /// it.
+    /// </summary>
     public static bool ShouldStoreInTransaction(AnswerState state, IdempotencyPolicy policy, KeptAnswer answer) =>
         ShouldStore(state.Stage is AnswerStage.Committing ? new AnswerState(AnswerStage.InHandler, state.Reason, DataCopy.None) : state, policy, answer);
 
-    /// <summary>What is sent, counted and logged, once the store has replied.</summary>
+    /// <summary>Determines what is sent, counted, and logged after the attempt to store the response.</summary>
     public static Delivery Deliver(AnswerState state, IdempotencyPolicy policy, RunEnd end)
     {
         var isFinal = end.Reply is not StoreReply.NotAsked;
@@ -51,7 +54,8 @@ internal static class AnswerRules
             _ => (IdempotencyResults.Executed, reply is ClientReply.Gone or ClientReply.Unavailable ? AnswerProblem.CutOff : AnswerProblem.None),
         };
 
-        // "At most once" repeats nothing, wherever its answer is.
-        return new Delivery(reply, result, problem, AwaitsRelease: !isFinal, IsBesideCommit: isApartFromData && end.HasMessageCommitted && !policy.AtMostOnce);
+        // With AtMostOnce, the work never runs twice, regardless of where the response is stored.
+        var isStoredAfterCommit = isApartFromData && end.HasMessageCommitted && !policy.AtMostOnce;
+        return new Delivery(reply, result, problem, AwaitsRelease: !isFinal, IsBesideCommit: isStoredAfterCommit);
     }
 }

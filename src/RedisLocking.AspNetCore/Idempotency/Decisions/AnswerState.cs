@@ -2,68 +2,68 @@ using System.Diagnostics;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>How far the first request of a key has come.</summary>
+/// <summary>Specifies how far the first request with an idempotency key has progressed.</summary>
 internal enum AnswerStage : byte
 {
     BeforeHandler,
     InHandler,
 
-    /// <summary>The answer is written in the fenced transaction. If the commit fails, it is unknown whether the answer is stored.</summary>
+    /// <summary>The response was written in the fenced transaction. If the commit fails, it's unknown whether the response is stored.</summary>
     Committing,
 
-    /// <summary>The fenced transaction is committed, so the answer counts even if the lock is lost.</summary>
+    /// <summary>The fenced transaction is committed, so the response is valid even if the lock is lost.</summary>
     Committed,
 
-    /// <summary>A filter has answered in place of the handler, and the transaction is committed without that answer.</summary>
+    /// <summary>A filter responded instead of the handler, and the transaction was committed without that response.</summary>
     CommittedBeforeHandler,
 
-    /// <summary>The request has no answer, because "at most once" could not record its start, or because its fenced transaction failed.</summary>
+    /// <summary>The response is suppressed, because <c>AtMostOnce</c> couldn't record the start or the fenced transaction failed.</summary>
     HeldBack,
 }
 
-/// <summary>Why an answer is not wanted.</summary>
+/// <summary>Specifies why a response is discarded.</summary>
 internal enum DiscardReason : byte
 {
     None,
 
-    /// <summary>The request has changed nothing, so a repeated one may run, unless the policy forbids that.</summary>
+    /// <summary>The request changed nothing, so a retry can run unless the policy forbids it.</summary>
     NoEffect,
 
-    /// <summary>A later request has begun, or a lock was lost.</summary>
+    /// <summary>A newer request has started, or a lock was lost.</summary>
     Outdated,
 
-    /// <summary>The store or the database did not answer.</summary>
+    /// <summary>The idempotency store or the database is unavailable.</summary>
     Outage,
 }
 
-/// <summary>What was written together with the data of the endpoint.</summary>
+/// <summary>Specifies what was written together with the endpoint's data.</summary>
 internal enum DataCopy : byte
 {
     None,
 
-    /// <summary>The endpoint has stored an answer. Only the endpoint knows whether it has committed that answer.</summary>
+    /// <summary>The endpoint stored a response. Only the endpoint knows whether that response was committed.</summary>
     ByEndpoint,
 
-    /// <summary>The fenced transaction has the whole answer.</summary>
+    /// <summary>The fenced transaction contains the complete response.</summary>
     FencedAnswer,
 
-    /// <summary>The fenced transaction has only the status, because the answer is too large.</summary>
+    /// <summary>The fenced transaction contains only the status, because the response is too large.</summary>
     FencedStatus,
 }
 
-/// <summary>What has happened to the answer of a running request. Each method returns the next state, and asserts that the change is legal.</summary>
+/// <summary>Represents the state of a running request's response. Each method returns the next state and asserts that the transition is valid.</summary>
 /// <remarks>
 /// <code>
 ///   BeforeHandler ──► InHandler ──► Committing ──► Committed
 ///        │
 ///        └──► CommittedBeforeHandler
 /// </code>
-/// A stage can be skipped, and each stage can be followed by HeldBack, which is the last one. Middleware that calls the endpoint again
+/// A stage can be skipped, and each stage can be followed by Suppressed, which is final. Middleware that calls the endpoint again
 /// does not move the stage back.
 /// </remarks>
 internal readonly record struct AnswerState(AnswerStage Stage, DiscardReason Reason, DataCopy Copy)
 {
-    // The tests set this switch, so they check the build that is shipped. Without it, the JIT removes the checks.
+    // The tests set this switch to enable the assertions in the release build. Without the switch, the JIT removes them.
     private static readonly bool Asserts = AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn;
 
     public bool IsHeldBack => Stage is AnswerStage.HeldBack;
@@ -111,6 +111,6 @@ internal readonly record struct AnswerState(AnswerStage Stage, DiscardReason Rea
     };
 
     private AnswerState MoveTo(AnswerState next) => Asserts && !(IsLegal(Stage, next.Stage) && next.IsConsistent)
-        ? throw new UnreachableException($"An answer must not move from {this} to {next}.")
+        ? throw new UnreachableException($"Invalid response state transition from {this} to {next}.")
         : next;
 }

@@ -1,26 +1,26 @@
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>What the client of the first request gets.</summary>
+/// <summary>Specifies what the client of the first request receives.</summary>
 internal enum ClientReply : byte
 {
-    /// <summary>The client already has the answer.</summary>
+    /// <summary>Nothing is sent, because the response was already forwarded to the client.</summary>
     Nothing,
     Answer,
 
-    /// <summary>The answer. Middleware further out may commit later, and if that fails, the stored success is withdrawn.</summary>
+    /// <summary>The endpoint's response. Outer middleware might commit later. If that commit fails, the stored response is withdrawn.</summary>
     WithdrawableAnswer,
 
-    /// <summary>410, as for a repeated request.</summary>
+    /// <summary>Status code 410, which a duplicate request would also receive.</summary>
     Gone,
 
-    /// <summary>503, so that the client repeats the request.</summary>
+    /// <summary>Status code 503, so that the client retries the request.</summary>
     Unavailable,
 
-    /// <summary>A broken connection, because the client must not take a part of the answer for the whole.</summary>
+    /// <summary>The connection is aborted, so that the client doesn't treat a partial response as complete.</summary>
     Abort,
 }
 
-/// <summary>Why the client does not get the answer of the endpoint, for the log.</summary>
+/// <summary>Specifies why the client doesn't receive the endpoint's response. Used for logging.</summary>
 internal enum AnswerProblem : byte
 {
     None,
@@ -30,10 +30,15 @@ internal enum AnswerProblem : byte
     CutOff,
 }
 
-/// <summary>How the first request of a key ends.</summary>
-/// <param name="Reply">What its client gets.</param>
-/// <param name="Result">Its result in the metrics.</param>
-/// <param name="Problem">What is logged.</param>
-/// <param name="AwaitsRelease">Whether the key is released before the reply. A repeated request finds a stored answer also while the lock is held.</param>
-/// <param name="IsBesideCommit">Whether the answer is stored after the commit of a message, so that a crash between them would repeat the work.</param>
+/// <summary>Describes how the first request with an idempotency key is completed.</summary>
+/// <param name="Reply">What the client receives.</param>
+/// <param name="Result">The result that is reported in metrics.</param>
+/// <param name="Problem">The problem to log.</param>
+/// <param name="AwaitsRelease">
+/// Whether the key's lock is released before the response is sent. That isn't necessary for a stored response, which a duplicate request can read
+/// while the lock is held.
+/// </param>
+/// <param name="IsBesideCommit">
+/// Whether the response is stored after a message's commit, so that a crash between the two would let the work run again.
+/// </param>
 internal readonly record struct Delivery(ClientReply Reply, string Result, AnswerProblem Problem, bool AwaitsRelease, bool IsBesideCommit);

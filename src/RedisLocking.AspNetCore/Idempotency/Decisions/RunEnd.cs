@@ -1,22 +1,22 @@
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>What became of the attempt to store an answer.</summary>
+/// <summary>Specifies the result of an attempt to store a response.</summary>
 internal enum StoreReply : byte
 {
-    /// <summary>There is no final answer.</summary>
+    /// <summary>No attempt was made, because there's no final response.</summary>
     NotAsked,
     Stored,
 
-    /// <summary>A later request with the key has begun, whose answer counts.</summary>
+    /// <summary>A newer request with the same key has started, and its response takes precedence.</summary>
     Refused,
 
-    /// <summary>The store did not answer. The endpoint has done its work, so its client gets the answer.</summary>
+    /// <summary>The store is unavailable. The endpoint has done its work, so the client still receives the response.</summary>
     Failed,
 }
 
-/// <summary>The facts at the end of the first request of a key.</summary>
-/// <param name="Answer">Null if the endpoint was stopped or held back.</param>
-/// <param name="Reply">What the store said.</param>
+/// <summary>Describes the outcome of the first request with an idempotency key.</summary>
+/// <param name="Answer">The response, or null if the endpoint was canceled or its response was suppressed.</param>
+/// <param name="Reply">The result of the attempt to store the response.</param>
 internal readonly record struct RunEnd(KeptAnswer? Answer, StoreReply Reply)
 {
     /// <inheritdoc cref="RunLifetime.IsLost"/>
@@ -34,6 +34,6 @@ internal readonly record struct RunEnd(KeptAnswer? Answer, StoreReply Reply)
     /// <inheritdoc cref="IdempotencyMiddleware.IsInnermost"/>
     public required bool IsInnermost { get; init; }
 
-    /// <summary>Whether a fenced message has committed during the request.</summary>
+    /// <summary>Gets a value indicating whether a fenced message committed during the request.</summary>
     public required bool HasMessageCommitted { get; init; }
 }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Identifies a request by its bytes. The digest is stored and compared with those of other releases, so its input must not change.</summary>
+/// <summary>Computes a digest of a request's bytes. The digest is stored and compared across library versions, so its input must not change.</summary>
 internal static class ByteDigest
 {
     private const byte Version = 1;
@@ -17,7 +17,7 @@ internal static class ByteDigest
         digest.AppendData(BitConverter.GetBytes(address.Length));
         digest.AppendData(address);
 
-        // A client that builds a multipart form again chooses another boundary. The form is still the same.
+        // A client that rebuilds a multipart form chooses a new boundary, so the boundary is excluded from the digest.
         var boundary = ContentDigest.BoundaryOf(request) is { } name ? Encoding.ASCII.GetBytes("--" + name) : [];
         using var block = new RentedBlock(reservedBytes: boundary.Length);
         var pending = 0;

@@ -13,10 +13,10 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Identifies a request by what it says. Blanks, escapes, the order of members and parameters, and the antiforgery token of a form
-/// do not count. A body that is neither valid JSON nor a valid form counts byte for byte.
+/// Computes a digest of a request's logical content. White space, escaping, the order of members and parameters, and a form's antiforgery token are
+/// ignored. A body that is neither valid JSON nor a valid form is hashed byte for byte.
 /// </summary>
-/// <remarks>Names that differ only in case keep their order, because binders take them for one name, and the order decides its value.</remarks>
+/// <remarks>Names that differ only in case keep their order, because model binders treat them as one name and the order determines its value.</remarks>
 internal sealed class ContentDigest
 {
     private const byte Version = 2;
@@ -40,9 +40,10 @@ internal sealed class ContentDigest
         return [Version, .. hash.GetHashAndReset()];
     }
 
-    /// <summary>Returns null if the body is not multipart.</summary>
+    /// <summary>Returns the multipart boundary, or null if the body isn't multipart.</summary>
     public static string? BoundaryOf(HttpRequest request) =>
-        request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true && MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
+        request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true
+        && MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
             ? HeaderUtilities.RemoveQuotes(type.Boundary).ToString()
             : null;
 
@@ -173,7 +174,7 @@ internal sealed class ContentDigest
                 AddJsonString(json);
                 break;
             default:
-                Add('#', JsonMarshal.GetRawUtf8Value(json)); // A number stays as it is written, because a decimal tells 1.0 from 1.
+                Add('#', JsonMarshal.GetRawUtf8Value(json)); // Hash a number as written, because decimal distinguishes 1.0 from 1.
                 break;
         }
     }

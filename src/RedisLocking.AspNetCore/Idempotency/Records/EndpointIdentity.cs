@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Tells an endpoint from its twins: endpoints with the same method and route, in this application or another one.</summary>
+/// <summary>Distinguishes an endpoint from its twins, which are endpoints with the same HTTP method and route in this or another application.</summary>
 internal sealed class EndpointIdentity
 {
     private readonly string _application;
@@ -16,7 +16,9 @@ internal sealed class EndpointIdentity
 
     /// <param name="application">The name of this application.</param>
     /// <param name="endpoint">The endpoint.</param>
-    /// <param name="all">All endpoints of this application. Routing builds its own, so <paramref name="endpoint"/> is none of these objects.</param>
+    /// <param name="all">
+    /// All endpoints of this application. Routing builds separate instances, so the list doesn't contain <paramref name="endpoint"/> itself.
+    /// </param>
     public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> all)
     {
         var route = EndpointLocks.Route(endpoint);
@@ -27,20 +29,23 @@ internal sealed class EndpointIdentity
         Place = _twins.Count == 0 ? application : $"{application} {_name}";
         HasLookalike = twins[Describe(endpoint)].Skip(1).Any();
 
-        // Only their order tells lookalikes apart, and only if they have different handlers.
+        // Twins with the same description are distinguished only by their order, and only if they have different handlers.
         string NameOf(Endpoint one) =>
             $"{Describe(one)} {Math.Max(0, twins[Describe(one)].Select(HandlerOf).Distinct().ToList().IndexOf(HandlerOf(one)))}";
     }
 
-    /// <summary>A part of the name of the endpoint's own records. Without twins, it survives a rename of the handler.</summary>
+    /// <summary>Gets the part of a record name that is specific to this endpoint. If there are no twins, renaming the handler doesn't change it.</summary>
     public string Place { get; }
 
-    /// <summary>Whether a twin has the same names, hosts and content types, such as a lambda for another version of an API.</summary>
+    /// <summary>Gets a value indicating whether a twin has the same names, hosts, and content types, such as a lambda for another API version.</summary>
     public bool HasLookalike { get; }
 
     public AnswerOrigin OriginOf(string content) => new(_application, _name, content);
 
-    /// <summary>An unknown name is the one that this endpoint had before a deployment, so a repeated request must not run again.</summary>
+    /// <summary>
+    /// Returns whether a twin produced the stored response. An unknown name is assumed to be this endpoint's name before a deployment, so that a
+    /// duplicate request doesn't run again.
+    /// </summary>
     public bool IsTwin(AnswerOrigin origin) => origin.Application != _application || _twins.Contains(origin.Endpoint);
 
     private static string Describe(Endpoint endpoint) => string.Join(' ', [
@@ -50,10 +55,12 @@ internal sealed class EndpointIdentity
         .. endpoint.Metadata.GetMetadata<IHostMetadata>()?.Hosts ?? [],
         .. endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.ContentTypes ?? []]);
 
-    private static MethodInfo? HandlerOf(Endpoint endpoint) => endpoint.Metadata.GetMetadata<MethodInfo>() ?? endpoint.Metadata.GetMetadata<ControllerActionDescriptor>()?.MethodInfo;
+    private static MethodInfo? HandlerOf(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<MethodInfo>() ?? endpoint.Metadata.GetMetadata<ControllerActionDescriptor>()?.MethodInfo;
 
     private static bool ShareMethod(Endpoint one, Endpoint other) =>
-        MethodsOf(one) is not [_, ..] methods || MethodsOf(other) is not [_, ..] others || methods.Intersect(others, StringComparer.OrdinalIgnoreCase).Any();
+        MethodsOf(one) is not [_, ..] methods || MethodsOf(other) is not [_, ..] others
+        || methods.Intersect(others, StringComparer.OrdinalIgnoreCase).Any();
 
     private static IReadOnlyList<string>? MethodsOf(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods;
 }

@@ -5,21 +5,21 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>A request with its key, and the two records that belong to it. <see cref="RequestRecords"/> says why there are two.</summary>
+/// <summary>Represents a request with an idempotency key, and its two records. <see cref="RequestRecords"/> explains why there are two.</summary>
 /// <param name="Caller">The caller to which the key belongs.</param>
-/// <param name="Identity">The endpoint.</param>
-/// <param name="Shared">The record of the caller, method, route and key. Its name is also the name of the request's lock.</param>
-/// <param name="Own">The record that also belongs to the application and the endpoint.</param>
+/// <param name="Identity">The identity of the endpoint.</param>
+/// <param name="Shared">The record for the caller, HTTP method, route, and key. Its name is also the name of the request's lock.</param>
+/// <param name="Own">The record that is additionally scoped to the application and the endpoint.</param>
 internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identity, RecordAddress Shared, RecordAddress Own)
 {
-    /// <summary>The origin of an answer to this request.</summary>
+    /// <summary>Gets the origin that is stored with the response to this request.</summary>
     public AnswerOrigin Origin { get; } = Identity.OriginOf(Convert.ToBase64String(Own.Content));
 
-    /// <summary>Whether only the browser that has sent the request can get its answer.</summary>
+    /// <summary>Gets a value indicating whether only the browser that sent the request can receive its stored response.</summary>
     public bool IsOfOneBrowser { get; private init; }
 
     /// <exception cref="UnusableRequestException">The body is larger than the policy allows.</exception>
-    /// <exception cref="InvalidOperationException">Other middleware has read the form, and its body is gone.</exception>
+    /// <exception cref="InvalidOperationException">Other middleware has already read the form and consumed the body.</exception>
     public static async ValueTask<IdempotentRequest> ReadAsync(
         HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, AntiforgeryOptions antiforgery)
     {
@@ -33,20 +33,22 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
 
         var body = BufferedBody.Create(request, endpoint.Policy.MaxRequestBytes);
 
-        // The lengths in front keep the parts apart.
-        var (route, identity) = (endpoint.Tags.Route, endpoint.Identity.Value);
+        // The length prefixes make the boundaries between the parts unambiguous.
+        var route = endpoint.Tags.Route;
+        var identity = endpoint.Identity.Value;
         var parts = $"{caller.Length}:{caller}{request.Method} {route.Length}:{route}{clientKey}";
         var browser = endpoint.Key is { IsInForm: true } && antiforgery.Cookie.Name is { } cookie ? request.Cookies[cookie] : null;
         if (endpoint.Key is { IsInForm: true })
         {
-            // A person who goes back and corrects a form sends the same hidden field with it.
+            // A user who goes back and corrects a form resubmits the same hidden field, so the content is part of the key.
             var form = await ContentDigest.ComputeAsync(request, new RecordKey($"form {parts}"), body, antiforgery.FormFieldName).ConfigureAwait(false);
             parts = $"form {Convert.ToBase64String(form)} {browser?.Length}:{browser}{parts}";
         }
 
-        var (shared, own) = (new RecordKey($"endpoint {parts}"), new RecordKey($"own {identity.Place.Length}:{identity.Place}{parts}"));
+        var shared = new RecordKey($"endpoint {parts}");
+        var own = new RecordKey($"own {identity.Place.Length}:{identity.Place}{parts}");
 
-        // Both digests use the shared key, so that the one in an origin stays valid when the endpoint gets another name.
+        // Both digests use the shared key, so that the digest in an origin remains valid if the endpoint is renamed.
         var bytes = await ByteDigest.ComputeAsync(request, shared, body).ConfigureAwait(false);
         var content = await ContentDigest.ComputeAsync(request, shared, body, antiforgery.FormFieldName).ConfigureAwait(false);
         body.Rewind();
@@ -56,7 +58,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         };
     }
 
-    // After a wrong antiforgery token, the form itself must not be asked for.
+    // Check the antiforgery feature first, because accessing the form throws if the antiforgery token is invalid.
     private static bool IsFormRead(IFeatureCollection features) =>
         features.Get<IAntiforgeryValidationFeature>() is not null || features.Get<IFormFeature>()?.Form is not null;
 }

@@ -4,24 +4,24 @@ using Microsoft.Extensions.Primitives;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>An answer as it is stored: version, status, headers and body.</summary>
+/// <summary>Represents a stored response. It's serialized as the format version, status, headers, and body.</summary>
 /// <param name="Status">The status code.</param>
 /// <param name="Headers">The headers that the endpoint has set.</param>
-/// <param name="Body">The body; null if the answer was too large to keep, a stream, or cut off.</param>
+/// <param name="Body">The body, or null if the response was too large to store, was a stream, or was truncated.</param>
 internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string, StringValues>> Headers, ReadOnlyMemory<byte>? Body)
 {
     private const byte Version = 1;
     private const int UsualHeadBytes = 256;
 
-    /// <summary>Marks an answer that was stored.</summary>
+    /// <summary>The name of the header that marks a replayed response.</summary>
     public const string ReplayHeader = "Idempotent-Replayed";
 
-    /// <summary>Stands for the answer of a handler that has begun, and must not run again. The second release answers it with 410.</summary>
+    /// <summary>A placeholder for the response of a handler that has started and must not run again. Older versions also return 410 for it.</summary>
     public static readonly KeptAnswer OutcomeUnknown = new(Status: 0, [], Body: null);
 
     public bool IsOutcomeUnknown => Status == OutcomeUnknown.Status;
 
-    /// <summary>Whether it is a success or a redirect.</summary>
+    /// <summary>Gets a value indicating whether the status is a success or a redirect.</summary>
     public bool IsSuccess => Status < StatusCodes.Status400BadRequest;
 
     public AnswerOrigin? Origin { get; init; }
@@ -29,7 +29,7 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
     public static bool HasBody(int status) =>
         status is not (< StatusCodes.Status200OK or StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified);
 
-    /// <summary>Returns null if the answer has no such header.</summary>
+    /// <summary>Returns the value of a header, or null if the response doesn't have it.</summary>
     public string? Header(string name)
     {
         for (var index = 0; index < Headers.Count; index++)
@@ -41,7 +41,7 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
         return null;
     }
 
-    /// <summary>The answer without these headers.</summary>
+    /// <summary>Returns the response without the specified headers.</summary>
     public KeptAnswer Without(IReadOnlyCollection<string> excludedHeaders) => excludedHeaders.Any(name => Header(name) is not null)
         ? this with { Headers = [.. Headers.Where(header => !excludedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase))] }
         : this;
@@ -71,7 +71,7 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
         return stream.GetBuffer().AsSpan(0, (int)stream.Length);
     }
 
-    /// <exception cref="InvalidDataException">The format is another one, perhaps of a later version.</exception>
+    /// <exception cref="InvalidDataException">The data is truncated or has an unknown format, possibly from a later version.</exception>
     public static KeptAnswer Read(byte[] bytes)
     {
         using var stream = new MemoryStream(bytes);
@@ -79,7 +79,7 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
         try
         {
             if (reader.ReadByte() is var version && version != Version)
-                throw new InvalidDataException($"The answer has version {version} of its format; this process reads version {Version}.");
+                throw new InvalidDataException($"The stored response has format version {version}, but this process reads only version {Version}.");
 
             var status = reader.ReadUInt16();
             var headers = new KeyValuePair<string, StringValues>[reader.Read7BitEncodedInt()];
@@ -98,11 +98,11 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
         }
         catch (EndOfStreamException cutOff)
         {
-            throw new InvalidDataException("The answer is cut off.", cutOff);
+            throw new InvalidDataException("The stored response is truncated.", cutOff);
         }
     }
 
-    /// <summary>Sets the status and the headers.</summary>
+    /// <summary>Sets the status and headers of an HTTP response.</summary>
     public void WriteHead(HttpResponse response)
     {
         response.StatusCode = Status;
@@ -110,10 +110,10 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
             response.Headers[name] = values;
     }
 
-    /// <summary>Sends the body. The first answer and its replays go through here, so they have the same bytes.</summary>
+    /// <summary>Sends the body. The first response and its replays all use this method, so they have the same bytes.</summary>
     public static async Task SendBodyAsync(HttpContext context, ReadOnlyMemory<byte> body)
     {
-        // Without a body, the application's status code pages may still write one.
+        // If there's no body, write nothing, so that the application's status code pages can still write one.
         var response = context.Response;
         if (body.IsEmpty || !HasBody(response.StatusCode))
             return;

@@ -4,8 +4,8 @@ using System.Text;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Where an answer is stored, and with what it is encrypted. Both are derived from the client's key, which the store never
-/// gets. A reader of the store therefore cannot read the answers.
+/// Derives the name and the encryption key of a record from the client's idempotency key. The store never receives the client's key, so access to the
+/// store isn't enough to read the responses.
 /// </summary>
 internal sealed class RecordKey
 {
@@ -14,20 +14,20 @@ internal sealed class RecordKey
 
     private readonly byte[] _whole;
 
-    /// <param name="whole">The client's key, and everything else that it belongs to. Different requests must give different texts.</param>
+    /// <param name="whole">The client's key combined with everything that scopes it. Different requests must produce different strings.</param>
     public RecordKey(string whole)
     {
         _whole = Encoding.UTF8.GetBytes(whole);
         Place = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, _whole, outputLength: 16, info: "place"u8.ToArray()));
     }
 
-    /// <summary>The name of the record: 32 hexadecimal digits.</summary>
+    /// <summary>Gets the name of the record, which consists of 32 hexadecimal digits.</summary>
     public string Place { get; }
 
-    // Derived late, because a record without an answer does not need it.
+    // Derived on first use, because a record without a response doesn't need it.
     private byte[] Secret => field ??= HKDF.DeriveKey(HashAlgorithmName.SHA256, _whole, outputLength: 32, info: "secret"u8.ToArray());
 
-    /// <summary>A digest of the request's content, which only a caller with the same key can compute.</summary>
+    /// <summary>Creates a keyed hash for the request's content, which only a caller with the same key can compute.</summary>
     public IncrementalHash CreateDigest() => IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Secret);
 
     public byte[] Encrypt(ReadOnlySpan<byte> plain)
@@ -40,7 +40,7 @@ internal sealed class RecordKey
         return sealedText;
     }
 
-    /// <exception cref="CryptographicException">The text was not encrypted with this key.</exception>
+    /// <exception cref="CryptographicException">The data wasn't encrypted with this key.</exception>
     public byte[] Decrypt(ReadOnlySpan<byte> sealedText)
     {
         if (sealedText.Length < NonceSize + TagSize)

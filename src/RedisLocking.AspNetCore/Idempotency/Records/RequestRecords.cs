@@ -2,22 +2,22 @@ using RedisLocking.Core.Locks.Idempotency;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Decides by the two records of a request whether it runs.</summary>
+/// <summary>Uses the two records of a request to decide whether the request runs.</summary>
 /// <remarks>
-/// Processes of the second release know only the shared record, and compare requests byte for byte. The answer is stored there, so
-/// that old and new processes replay each other's answers. The own record compares the content while there is no answer yet. It has
-/// the answer only if a twin has answered the same key first. Both are read at once, so the second costs no round trip.
+/// Older versions use only the shared record, and compare requests byte for byte. The response is stored there so that old and new processes can
+/// replay each other's responses. The endpoint-scoped record is used to compare the logical content while there's no response yet. It contains the
+/// response only if a twin endpoint responded to the same key first. Both records are read concurrently, so the second one adds no round trip.
 /// </remarks>
 internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest request, TimeSpan keepFor)
 {
-    /// <summary>Requests the lock of the key. Pass the records of the result to the next call.</summary>
+    /// <summary>Attempts to acquire the key's lock. Pass the records in the result to the next call.</summary>
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken) =>
         answers is ILockingResponseStore beside
             ? await beside.TryAcquireAsync(mutex, [ToBegin(request.Shared), ToBegin(request.Own)], wait, cancellationToken).ConfigureAwait(false)
             : new KeyAttempt(await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false), Records: null);
 
-    /// <summary>For a request that did not get the lock. It never runs.</summary>
-    /// <exception cref="InvalidDataException">An answer cannot be read.</exception>
+    /// <summary>Returns the verdict for a request that didn't acquire the lock. Such a request never runs.</summary>
+    /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
     public async Task<Verdict> FindAsync(AnswerRecord?[]? records, CancellationToken cancellationToken)
     {
         records ??= await Task.WhenAll(FindAsync(request.Shared, cancellationToken), FindAsync(request.Own, cancellationToken)).ConfigureAwait(false);
@@ -28,8 +28,8 @@ internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest req
         };
     }
 
-    /// <summary>For a request that holds the lock. If it may run, no earlier request can store an answer any more.</summary>
-    /// <exception cref="InvalidDataException">An answer cannot be read.</exception>
+    /// <summary>Returns the verdict for a request that holds the lock. If the request can run, no previous request can store a response anymore.</summary>
+    /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
     public async Task<Verdict> BeginAsync(FencingToken token, AnswerRecord?[]? records, CancellationToken cancellationToken)
     {
         records ??= await Task.WhenAll(BeginAsync(request.Shared, request.Shared.Content), BeginAsync(request.Own, request.Own.Content)).ConfigureAwait(false);
@@ -37,19 +37,21 @@ internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest req
         var verdict = Judge(shared, own);
         if (verdict is null && shared.Answer is null && !shared.IsOf(request.Shared.Content))
         {
-            // A request with other bytes has ended without an answer, or is paused. The store takes our token only with its digest.
+            // A request with different bytes completed without a response, or is paused. The store accepts the new fencing token only together with
+            // that request's digest.
             shared = await BeginAsync(request.Shared, shared.Request).ConfigureAwait(false);
             verdict = Judge(shared, own);
         }
 
         var (record, address) = shared.Answer is null ? (shared, request.Shared) : (own, request.Own);
-        return verdict ?? (record.Token == token && own.Token <= token ? new Verdict.Run(address) : new Verdict.Busy());
+        var isNewestRequest = record.Token == token && own.Token <= token;
+        return verdict ?? (isNewestRequest ? new Verdict.Run(address) : new Verdict.Busy());
 
         async Task<AnswerRecord> BeginAsync(RecordAddress at, ReadOnlyMemory<byte> content) =>
             await answers.BeginAsync(at.Name, token, content, keepFor, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Returns null if this endpoint has no answer, and knows of no other request with the key.</summary>
+    /// <summary>Returns the verdict, or null if this endpoint has no stored response and the key wasn't used for a different request.</summary>
     private Verdict? Judge(AnswerRecord? shared, AnswerRecord? own)
     {
         var isSameContent = own?.IsOf(request.Own.Content) ?? true;
@@ -60,7 +62,7 @@ internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest req
         if (request.Shared.ReadAnswer(shared) is { } answer && (answer.Origin is null || !request.Identity.IsTwin(answer.Origin)))
             return isSameBytes || answer.Origin?.Content == request.Origin.Content ? new Verdict.Replay(answer) : new Verdict.Reused();
 
-        // Each replay renews the own record. So it can outlive the answer, and must not refuse the next use of the key.
+        // Each replay renews the endpoint-scoped record, so it can outlive the response. It must not then reject the next use of the key.
         return isSameContent || (isSameBytes && shared!.Answer is null) ? null : new Verdict.Reused();
     }
 

@@ -1,17 +1,17 @@
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>What the records of a key mean for a request.</summary>
+/// <summary>Specifies how a request is handled, based on the records of its idempotency key.</summary>
 internal abstract record Verdict
 {
-    /// <summary>The request runs, and stores its answer in this record.</summary>
+    /// <summary>The request runs and stores its response in the specified record.</summary>
     public sealed record Run(RecordAddress Record) : Verdict;
 
-    /// <summary>An earlier request has left this answer.</summary>
+    /// <summary>A previous request stored the specified response.</summary>
     public sealed record Replay(KeptAnswer Answer) : Verdict;
 
     /// <summary>Another request with the key is running.</summary>
     public sealed record Busy : Verdict;
 
-    /// <summary>The key belongs to a request with another content.</summary>
+    /// <summary>The key was already used for a request with different content.</summary>
     public sealed record Reused : Verdict;
 }

@@ -7,11 +7,11 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>The lock settings of a message type. Read once, and checked as far as possible without a message.</summary>
+/// <summary>Contains the lock settings of a message type. They're read once, and validated as far as possible without a message instance.</summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
 internal sealed record LockedMessage
 {
-    // For each template, its placeholders. Those that the HTTP request fills are null.
+    // The property paths of each template's placeholders. An element is null if the value comes from the HTTP request.
     private readonly PlaceholderPath?[][] _paths;
 
     private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates)
@@ -34,33 +34,38 @@ internal sealed record LockedMessage
 
     public ValueRules Rules { get; private init; }
 
-    /// <summary>Null if the message has no transaction of its own.</summary>
+    /// <summary>Gets the fencing attribute, or null if the message doesn't have its own transaction.</summary>
     public IFencedWork? Fenced { get; private init; }
 
-    /// <summary>The property of a wrapper with the message whose locks it takes. Null for other messages.</summary>
+    /// <summary>Gets the property of a wrapper that contains the inner message, or null if the message isn't a wrapper.</summary>
     public PropertyInfo? Inner { get; private init; }
 
-    /// <summary>Whether a wrapper takes these locks for the message inside of it.</summary>
+    /// <summary>Gets a value indicating whether a wrapper acquires these locks on behalf of its inner message.</summary>
     public bool IsForInner { get; private init; }
 
-    /// <summary>Empty if the message is an <see cref="ILockedMessage"/>.</summary>
+    /// <summary>Gets the lock templates. The list is empty for an <see cref="ILockedMessage"/> or a wrapper.</summary>
     public IReadOnlyList<LockTemplate> Templates { get; }
 
-    /// <summary>Returns null if messages of this type have no lock.</summary>
-    /// <exception cref="LockedMessageException">The lock of the type is wrong.</exception>
+    /// <summary>Returns the settings, or null if messages of this type have no lock.</summary>
+    /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
     public static LockedMessage? Find(Type type, LockPolicies policies)
     {
         var attribute = type.GetCustomAttribute<LockedAttribute>(inherit: true);
         var saysItself = type.IsAssignableTo(typeof(ILockedMessage));
         if (attribute is null && !saysItself)
-            return type.IsFenced() ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]") : null;
+        {
+            return type.IsFenced()
+                ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]")
+                : null;
+        }
 
         attribute ??= new LockedAttribute();
         if (attribute.ShowConflictInForm)
             throw new LockedMessageException(type, $"only a page has a form; remove {nameof(LockedAttribute.ShowConflictInForm)} from [Locked]");
         if (attribute.Inner is { } inner)
             return OfWrapper(type, attribute, inner);
-        if (saysItself == attribute.Templates.Count > 0)
+        var hasTemplates = attribute.Templates.Count > 0;
+        if (saysItself == hasTemplates)
         {
             throw new LockedMessageException(type, saysItself
                 ? $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them"
@@ -85,7 +90,9 @@ internal sealed record LockedMessage
         }
     }
 
-    /// <summary>Whether <see cref="LockedAttribute.Inner"/> of the type names a collection or a single value, which can never be a locked message.</summary>
+    /// <summary>
+    /// Returns whether the type's <see cref="LockedAttribute.Inner"/> refers to a collection or a scalar value, which can never be a locked message.
+    /// </summary>
     public static bool WrapsNoMessage(Type type) =>
         type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is { } inner
         && PlaceholderPath.Property(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType is var declared
@@ -93,18 +100,18 @@ internal sealed record LockedMessage
         && !wrapped.HasLock()
         && (wrapped.IsPrimitive || wrapped.IsAssignableTo(typeof(IFormattable)) || wrapped.IsAssignableTo(typeof(IEnumerable)));
 
-    /// <summary>These settings for a wrapper. The transaction still belongs to the message inside of it.</summary>
+    /// <summary>Returns a copy of these settings for use by a wrapper. The transaction still belongs to the inner message.</summary>
     public LockedMessage TakenBy(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
 
-    /// <summary>Checks at the start that the values of the HTTP request can be read.</summary>
-    /// <exception cref="LockedMessageException">They cannot.</exception>
+    /// <summary>Verifies at startup that the values from the HTTP request can be read.</summary>
+    /// <exception cref="LockedMessageException">A value can't be read.</exception>
     public void CheckCaller(IServiceProvider services)
     {
         foreach (var placeholder in Templates.SelectMany(static template => template.Placeholders).Where(HttpCaller.Fills))
             _ = ReaderOf(placeholder, services);
     }
 
-    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a name.</exception>
+    /// <exception cref="LockTemplateValueException">A value in the message can't be used in a lock name.</exception>
     public RequestNames NamesOf(object message, IServiceProvider? services = null)
     {
         var names = new RequestNames(Rules);
@@ -112,7 +119,8 @@ internal sealed record LockedMessage
             names.Add(((ILockedMessage)message).LockName);
         for (var index = 0; index < _paths.Length; index++)
         {
-            var (template, values) = (Templates[index], new PlaceholderValue[_paths[index].Length]);
+            var template = Templates[index];
+            var values = new PlaceholderValue[_paths[index].Length];
             for (var place = 0; place < values.Length; place++)
                 values[place] = _paths[index][place]?.Read(message) ?? PlaceholderValue.Of(ReaderOf(template.Placeholders[place], services)());
             names.Add(template, values);
@@ -149,7 +157,9 @@ internal sealed record LockedMessage
         return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };
     }
 
-    private static IFencedWork? FindFenced(Type type, LockPolicy policy) => type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct().ToArray() switch
+    private static object[] GetFencingAttributes(Type type) => [.. type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct()];
+
+    private static IFencedWork? FindFenced(Type type, LockPolicy policy) => GetFencingAttributes(type) switch
     {
         [] => null,
         [_, _, ..] => throw new LockedMessageException(type, FencingRules.TwoDatabases),

@@ -7,7 +7,7 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>Gets the leases of a message: from its flow, from the transaction around it, or from the provider.</summary>
+/// <summary>Obtains the leases of a message from its async flow, from the enclosing transaction, or from the provider.</summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
 internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider provider, ILogger? logger)
 {
@@ -16,11 +16,11 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
     private LockPolicy Policy => settings.Policy;
 
-    /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store.</summary>
-    /// <param name="names">The names of the message.</param>
-    /// <param name="transaction">The transaction in which the message has its turn. The lease guards it.</param>
-    /// <param name="scope">The transactions of the application.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <summary>Returns the lease or the conflict. Returns neither if the store is unavailable and the policy is to proceed.</summary>
+    /// <param name="names">The lock names of the message.</param>
+    /// <param name="transaction">The transaction in which the message runs, if any. The lease guards it.</param>
+    /// <param name="scope">The application-managed transactions.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async ValueTask<LockSetAttempt> TryAcquireAsync(
         RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
     {
@@ -45,7 +45,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return attempt;
     }
 
-    // Before 0.4, two spellings were two locks, so a program could nest them without ShareHeld.
+    // Before version 0.4, two spellings of a value produced two different locks, so an application could nest them without ShareHeld.
     private static bool WasOtherLock(LockName name, RequestNames names) =>
         names.IsRespelled(name) || RunningRequest.OfFlow().Any(request => request.Names?.IsRespelled(name) is true);
 
@@ -62,7 +62,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
             if (!settings.ShareHeld && !IsTakenByWrapper(name))
             {
                 if (Policy.Permits > 0)
-                    continue; // The request takes another permit. Permits of one semaphore do not wait for each other.
+                    continue; // The request acquires another permit. Permits of the same semaphore don't block each other.
                 if (!WasOtherLock(name, names))
                 {
                     throw new LockHeldByFlowException(
@@ -100,7 +100,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 leases.AddRange(attempt.Lease.Flatten().Select(single => kept?.Keep(single, Policy) ?? single));
             }
 
-            // In the order of the names, like a lease of all of them together.
+            // Order the leases by the list of names, as if they had been acquired together.
             ILockLease[] parts = [.. names.Select(name => leases.First(lease => lease.Name == name))];
             all = parts is [var only] ? only : new JointLease(parts);
             return new LockSetAttempt(all, null);
@@ -119,7 +119,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         try
         {
             await transaction.NestAsync(lease, Policy.CanGuard(), cancellationToken).ConfigureAwait(false);
-            lease.ThrowIfLost(); // A borrowed lease may be old, and does not guard again.
+            lease.ThrowIfLost(); // A borrowed lease might have been lost in the meantime, and isn't checked again.
         }
         catch
         {

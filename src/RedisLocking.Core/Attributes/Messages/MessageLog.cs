@@ -2,7 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>What locked messages log, in the category of their pipeline. The id is stable, because alerts may use it.</summary>
+/// <summary>
+/// Defines the log messages for locked messages, which use the category of their pipeline. Event IDs must not change, because alerts can depend on
+/// them.
+/// </summary>
 internal static partial class MessageLog
 {
     [LoggerMessage(1, LogLevel.Warning, "Request {Request} runs without its lock, as its policy says, because it is unknown whether it is free")]

@@ -5,7 +5,7 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>The locks of the messages of one type.</summary>
+/// <summary>Manages the locks for messages of one type.</summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
 internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
@@ -21,12 +21,12 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     public bool IsFenced => settings.Fenced is not null;
 
-    /// <summary>Returns null if messages of this type have no lock.</summary>
-    /// <exception cref="LockedMessageException">The lock of the type is wrong.</exception>
+    /// <summary>Returns an instance for the type, or null if its messages have no lock.</summary>
+    /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
     public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, IServiceProvider? root = null) =>
         LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger, root) : null;
 
-    /// <summary>Returns what runs one message. A wrapper gets the locks of the message inside of it.</summary>
+    /// <summary>Creates the object that runs one message. A wrapper uses the locks of its inner message.</summary>
     public RunningMessage Begin(object message, IServiceProvider? scope, CancellationToken cancellationToken) =>
         settings.Inner?.GetValue(message) is { } inner && _ofInner.GetOrAdd(inner.GetType(), FindForInner) is { } ofInner
             ? ofInner.Begin(inner, scope, cancellationToken)
@@ -46,7 +46,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
             logger?.SucceededWithoutValue(messageType, missing.Text);
     }
 
-    /// <summary>The start checks only the requests of MediatR, and only in a host.</summary>
+    /// <summary>Validates the fencing setup on first use. The startup check covers only MediatR requests, and runs only in a host.</summary>
     public void CheckSetUpOnce(IServiceProvider scope)
     {
         if (!_isSetUpChecked)

@@ -4,11 +4,13 @@ namespace RedisLocking.Core.Attributes.Messages;
 
 internal static class MessageTypes
 {
-    /// <summary>Whether messages of this type ask for a lock, rightly or wrongly. A fenced one needs a lock too.</summary>
+    /// <summary>Returns whether messages of this type request a lock, even if the settings are invalid. A fenced message also requires a lock.</summary>
     public static bool HasLock(this Type type) =>
         type.IsDefined(typeof(LockedAttribute), inherit: true) || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced();
 
-    /// <summary>Whether a name may need a value of the HTTP request. The message inside of a wrapper is not known by the type.</summary>
+    /// <summary>
+    /// Returns whether a lock name might need a value from the HTTP request. That's always true for a wrapper, whose inner message is unknown.
+    /// </summary>
     public static bool MayNeedCaller(this Type type) =>
         type.GetCustomAttribute<LockedAttribute>(inherit: true) is { } locked
         && (locked.Inner is not null

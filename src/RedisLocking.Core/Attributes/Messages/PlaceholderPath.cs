@@ -6,13 +6,13 @@ using RedisLocking.Core.Attributes.Policies;
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>
-/// Reads the value of a placeholder from a message: <c>{User.Email}</c> is <c>message.User?.Email</c>. The text of the value is the
-/// same in every culture. No code is generated, so it also works under native AOT.
+/// Reads the value of a placeholder from a message. For example, <c>{User.Email}</c> reads <c>message.User?.Email</c>. The value is formatted with
+/// the invariant culture. No code is generated, so this class also works with Native AOT.
 /// </summary>
 [RequiresUnreferencedCode(ReadsProperties)]
 internal sealed class PlaceholderPath
 {
-    public const string ReadsProperties = "The properties that a lock template names are found by reflection.";
+    public const string ReadsProperties = "Lock templates read message properties by reflection.";
 
     private static readonly Type[] Dates = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
     private static readonly Type[] WithSpellings = [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
@@ -22,7 +22,7 @@ internal sealed class PlaceholderPath
     private readonly bool _hasSpellings;
     private readonly string? _format;
 
-    /// <exception cref="LockedMessageException">The path does not exist, or its value is not a single value.</exception>
+    /// <exception cref="LockedMessageException">The path doesn't exist, or doesn't refer to a scalar value.</exception>
     public PlaceholderPath(Type message, LockPlaceholder placeholder)
     {
         if (placeholder.Source is not null)
