@@ -1,6 +1,6 @@
 namespace RedisLocking.MediatR.Tests;
 
-/// <summary>The locks of a store that is down.</summary>
+/// <summary>A lock provider whose store is always unavailable.</summary>
 internal sealed class BrokenLocks : ILockProvider
 {
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => new Broken(name);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.MediatR.Tests;
 
-/// <summary>Lists each line with its category, level and id, and the type of its exception.</summary>
+/// <summary>A logger factory that records each entry with its category, level, event ID, and exception type.</summary>
 internal sealed class ListedLogs(List<string> lines) : ILoggerFactory
 {
     public ILogger CreateLogger(string categoryName) => new ListedLog(categoryName, lines);

@@ -5,18 +5,18 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests;
 
-/// <summary>An application with MediatR, its locking, locks in memory and the handlers that a test gives it.</summary>
+/// <summary>A test application with MediatR, the locking behaviors, in-memory locks, and the handlers that a test adds.</summary>
 internal sealed class TestApp : IAsyncDisposable
 {
     private readonly Lazy<ServiceProvider> _provider;
 
-    /// <param name="configure">Adds to the pipeline behind the locks.</param>
+    /// <param name="configure">A callback that adds pipeline steps after the locking behavior.</param>
     public TestApp(Action<MediatRServiceConfiguration>? configure = null)
     {
         Services.AddSingleton<TimeProvider>(Time).AddInMemoryLocking().AddLogging().AddMediatR(configuration =>
         {
             configuration.RegisterServicesFromAssemblyContaining<TestApp>();
-            configuration.TypeEvaluator = _ => false; // A test adds its handlers itself.
+            configuration.TypeEvaluator = _ => false; // Each test registers its own handlers.
             configuration.AddLocking();
             configure?.Invoke(configuration);
         });
@@ -55,7 +55,7 @@ internal sealed class TestApp : IAsyncDisposable
         return this;
     }
 
-    /// <summary>Starts what a host would start.</summary>
+    /// <summary>Starts the hosted services, as a host would.</summary>
     public async Task StartAsync()
     {
         foreach (var service in Get<IEnumerable<IHostedService>>())

@@ -38,7 +38,7 @@ public sealed class AnyValueTests
     [InlineData("a\tda")]
     public void Code_that_formats_the_name_takes_the_same_lock(string value) => Pair.FormatAnyValue(value, "b").ShouldBe(LockName.Format($"pair:{value}:b"));
 
-    // Processes exclude each other by this name, so it must never change.
+    // Processes of different versions rely on this name for mutual exclusion, so it must never change.
     [Fact]
     public void A_long_name_ends_in_the_hash_of_its_modified_values()
     {

@@ -3,7 +3,7 @@ namespace RedisLocking.Abstractions.Tests.Templates;
 [Tier.Unit]
 public sealed class LockTemplateFormatTests
 {
-    /// <summary>A mark that is the letter iota when it is a capital. Another mark behind it trades places with it.</summary>
+    /// <summary>A combining mark whose uppercase form is the letter iota. Normalization reorders it with a following mark.</summary>
     private const string IotaBelow = "\u0345";
 
     private static readonly string[] Alphabet = [":", "/", "|", ",", ";", "=", "&", "#", "?", "%", "a", "b", "3A", " ", "x", "🔒", "é", "%3A", "\u2028"];
@@ -25,7 +25,7 @@ public sealed class LockTemplateFormatTests
     [Theory]
     [InlineData("é", "e\u0301")]
     [InlineData("É", "e\u0301")]
-    [InlineData("H\u0331", "\u1E96")] // No capital of it is one character, its small letter is.
+    [InlineData("H\u0331", "\u1E96")] // Only the lowercase form has a precomposed character.
     [InlineData("\u212B", "\u00E5")]  // The ångström sign.
     public void Format_Lower_FoldsWhatPeopleTakeForTheSame(string one, string other)
     {
@@ -38,11 +38,11 @@ public sealed class LockTemplateFormatTests
     [Theory]
     [InlineData("ΟΔΟΣ", "οδος")]
     [InlineData("ΝΊΚΟΣ", "νίκος")]
-    [InlineData("\u00B5", "\u03BC")] // The sign for micro, and the letter.
+    [InlineData("\u00B5", "\u03BC")] // The micro sign and the Greek letter mu.
     public void Format_Lower_HasOneNameForLettersWithOneCapital(string one, string other) =>
         LockTemplate.Parse("{name|lower}").Format(one).ShouldBe(LockTemplate.Parse("{name|lower}").Format(other));
 
-    // Alone, and before a mark that is composed with it.
+    // Tests each character alone and followed by a combining mark.
     [Theory]
     [InlineData("lower", "")]
     [InlineData("upper", "")]
@@ -63,7 +63,7 @@ public sealed class LockTemplateFormatTests
         apart.ShouldBeEmpty();
     }
 
-    // Old and new processes exclude each other by these names.
+    // Old and new processes rely on these names for mutual exclusion.
     [Fact]
     public void Format_CaseFolded_GivesTheNamesThatVersion010GivesButForVariantsOfLetters()
     {
@@ -98,7 +98,7 @@ public sealed class LockTemplateFormatTests
         refused.Placeholder.ShouldBeSameAs(template.Placeholders[1]);
     }
 
-    [Theory] // By its code: half of a pair does not survive in an attribute.
+    [Theory] // Passed as a number, because an attribute argument can't contain an unpaired surrogate.
     [InlineData(0xD83D)]
     [InlineData(0xDD12)]
     public void Format_HalfOfASurrogatePair_IsRefusedWhereverItStands(int half)
@@ -193,11 +193,12 @@ public sealed class LockTemplateFormatTests
 
     private static string Changed(string modifier, Func<string, string> before)
     {
-        var (template, plain) = (LockTemplate.Parse($"{{name|{modifier}}}"), LockTemplate.Parse("{name}"));
+        var template = LockTemplate.Parse($"{{name|{modifier}}}");
+        var plain = LockTemplate.Parse("{name}");
         return string.Concat(Characters().Where(character => template.Format(character) != plain.Format(before(character))));
     }
 
-    /// <summary>Every character of the basic plane that a value may have.</summary>
+    /// <summary>Returns every character of the Basic Multilingual Plane that is allowed in a value.</summary>
     private static IEnumerable<string> Characters() =>
         Enumerable.Range(0, 0xFFFE)
             .Select(code => (char)code)

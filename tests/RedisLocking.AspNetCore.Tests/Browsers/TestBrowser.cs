@@ -5,14 +5,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Browsers;
 
-/// <summary>The browser that tests share; each visit is a fresh profile in it. It starts when a test needs it.</summary>
+/// <summary>The browser that the tests share. It starts on first use, and each visit uses a new profile.</summary>
 public sealed class TestBrowser : IAsyncDisposable
 {
     private const int PatienceMilliseconds = 60_000;
 
     private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
 
-    /// <summary>Opens an address and does something there.</summary>
+    /// <summary>Opens the address and runs the callback on the page.</summary>
     public async Task VisitAsync(Uri address, Func<IPage, Task> visit)
     {
         ArgumentNullException.ThrowIfNull(address);

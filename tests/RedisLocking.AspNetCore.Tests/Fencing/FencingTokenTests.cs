@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Fencing;
 
-/// <summary>The receiving side: a request whose token is smaller than one that was seen is refused.</summary>
+/// <summary>Tests the middleware that rejects a request whose fencing token is lower than a previous one.</summary>
 [Tier.Unit]
 public sealed class FencingTokenTests
 {

@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>An endpoint stores its answer itself, together with its data.</summary>
+/// <summary>Tests endpoints that store their response together with their data.</summary>
 [Tier.Unit]
 public sealed class AnswerWithDataTests
 {

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Requests whose answers are in the Redis of their locks, so that one call takes the key and begins.</summary>
+/// <summary>Tests responses that are stored in the same Redis server as the locks, where one call acquires the key and records the start.</summary>
 [Tier.Redis]
 public sealed class AnswersInRedisTests(RedisServerFixture redis)
 {
@@ -17,7 +17,7 @@ public sealed class AnswersInRedisTests(RedisServerFixture redis)
     [Fact]
     public async Task A_request_begins_in_the_call_for_its_lock_and_a_replay_needs_no_other()
     {
-        // A call that is sent again has the same end, with the text of its script or without.
+        // A call that is resent has the same trailing arguments, whether or not it includes the script text.
         var calls = new ConcurrentDictionary<string, bool>();
         await using var network = TcpProxy.StartObserved(redis.Server.Port, request => Task.FromResult(
             request.IndexOf("}:answer", StringComparison.Ordinal) is >= 0 and var record && calls.TryAdd(request[(record - 32)..], true)));
@@ -43,7 +43,8 @@ public sealed class AnswersInRedisTests(RedisServerFixture redis)
         await using var one = await StartAsync(redis.Server.ConnectionString, wait);
         await using var two = await StartAsync(redis.Server.ConnectionString, wait);
         await using var three = await StartAsync(redis.Server.ConnectionString, wait, separate.Answers);
-        var (servers, random) = (new[] { one, one, two, two, three }, new Random(waitSeconds));
+        var servers = new[] { one, one, two, two, three };
+        var random = new Random(waitSeconds);
 
         for (var key = 0; key < keys; key++)
         {
@@ -61,7 +62,8 @@ public sealed class AnswersInRedisTests(RedisServerFixture redis)
 
     private RedisLockOptions Configure(RedisLockOptions options)
     {
-        (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall);
+        options.KeyPrefix = _prefix;
+        options.OperationDeadline = Patience.ForCall;
         return options;
     }
 
@@ -77,7 +79,7 @@ public sealed class AnswersInRedisTests(RedisServerFixture redis)
                     services.AddSingleton(answers);
             });
 
-        // The start of a host does not wait long for its connection.
+        // Host startup waits only briefly for the Redis connection, so wait for it here.
         await started.Services.GetRequiredService<IAnswerStore>().FindAsync("none");
         return started;
     }

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>A handler that has begun never runs again for its key.</summary>
+/// <summary>Tests that a handler that has started never runs again for the same key.</summary>
 [Tier.Unit]
 public sealed class AtMostOnceTests
 {

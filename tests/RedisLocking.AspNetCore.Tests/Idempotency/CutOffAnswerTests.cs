@@ -7,7 +7,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>The handler has done its work, but its answer is not whole. No client gets it as a success, and the work is not done again.</summary>
+/// <summary>
+/// Tests responses that are truncated after the handler has done its work. No client receives such a response as a success, and the work doesn't run
+/// again.
+/// </summary>
 [Tier.Unit]
 public sealed class CutOffAnswerTests
 {

@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>A request that was refused before its handler ran has changed nothing. It runs when the client has mended it.</summary>
+/// <summary>Tests that a request that is rejected before its handler runs can be corrected and retried with the same key.</summary>
 [Tier.Unit]
 public sealed class EarlyRefusalTests
 {

@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>A form is a part of the request, so it has to be read here first.</summary>
+/// <summary>Tests idempotent form posts. The form is part of the request's digest, so the middleware must read it first.</summary>
 [Tier.Unit]
 public sealed class FormTests
 {
@@ -26,7 +26,8 @@ public sealed class FormTests
             },
             services => services.AddIdempotency().AddAntiforgery());
         using var page = await app.Http.GetAsync("token");
-        var (cookie, token) = (page.Headers.GetValues("Set-Cookie").Single().Split(';')[0], await page.Content.ReadAsStringAsync());
+        var cookie = page.Headers.GetValues("Set-Cookie").Single().Split(';')[0];
+        var token = await page.Content.ReadAsStringAsync();
 
         (await SendAsync(app, "ada", token, cookie).TextAsync()).ShouldBe("ada 1");
         (await SendAsync(app, "ada", token, cookie).TextAsync()).ShouldBe("ada 1");

@@ -39,7 +39,7 @@ internal static class GeneratedBodies
     private static string Section(string boundary, string name, string value) =>
         $"--{boundary}\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n";
 
-    // The syntax is at both ends of a body.
+    // Damage the start or the end of the body, because that's where its syntax is.
     private static byte[] Damage(byte[] body, Random random)
     {
         if (body.Length == 0)

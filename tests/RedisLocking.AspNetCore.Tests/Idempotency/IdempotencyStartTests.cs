@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Wrong settings stop the start, or at the latest the first request.</summary>
+/// <summary>Tests that invalid settings are detected at startup or, at the latest, on the first request.</summary>
 [Tier.Unit]
 public sealed class IdempotencyStartTests
 {

@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Applications with <c>UseIdempotency</c>, and requests with a key.</summary>
+/// <summary>Starts applications that use <c>UseIdempotency</c>, and sends requests with idempotency keys.</summary>
 internal static class IdempotentApp
 {
     public const string Header = "Idempotency-Key";
@@ -27,7 +27,7 @@ internal static class IdempotentApp
             },
             onKestrel);
 
-    /// <summary>Sends a POST with these keys, each as a header of its own.</summary>
+    /// <summary>Sends a POST request with each key as a separate header value.</summary>
     public static Task<HttpResponseMessage> PostAsync(this HttpClient http, string path, string[] keys, string body = "{}", CancellationToken cancellationToken = default)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, path)

@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Middleware after <c>UseIdempotency</c> sees a response like that of a server, although it is held back.</summary>
+/// <summary>Tests that a buffered response behaves like a web server's response for middleware that runs after <c>UseIdempotency</c>.</summary>
 [Tier.Unit]
 public sealed class InnerMiddlewareTests
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>An endpoint that is stopped may return as if it had finished. Such an answer is not final.</summary>
+/// <summary>Tests that the response of a canceled endpoint isn't stored as final, even if the endpoint returns normally.</summary>
 [Tier.Unit]
 public sealed class InterruptedRequestTests
 {
@@ -34,7 +34,7 @@ public sealed class InterruptedRequestTests
             if (++_runs == 1)
                 Locks.Lose(Locks.Granted.First());
             await Task.Yield();
-            context.RequestAborted.ThrowIfCancellationRequested(); // ASP.NET Core catches it, and ends the answer here.
+            context.RequestAborted.ThrowIfCancellationRequested(); // ASP.NET Core catches the exception and truncates the response.
             yield return 2;
         }
     }

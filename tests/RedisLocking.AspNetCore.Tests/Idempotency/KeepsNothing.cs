@@ -1,6 +1,6 @@
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>A store that begins requests, and then fails or says that a later request has begun.</summary>
+/// <summary>An idempotency store that records the start of a request, but then fails or rejects the response as superseded.</summary>
 internal sealed class KeepsNothing(IAnswerStore inner, bool isOutage) : IAnswerStore
 {
     public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>

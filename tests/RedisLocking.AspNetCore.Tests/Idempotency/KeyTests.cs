@@ -9,7 +9,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Which keys can be used, and to which requests they belong.</summary>
+/// <summary>Tests which idempotency keys are valid and how they're scoped.</summary>
 [Tier.Unit]
 public sealed class KeyTests
 {

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>While its answer is held back, an endpoint can set the status and the headers after its first write.</summary>
+/// <summary>Tests that an endpoint can set the status and headers after its first write while the response is buffered.</summary>
 [Tier.Unit]
 public sealed class LateHeadTests
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>The answer is stored while the lock of <c>[Locked]</c> is released. Neither the client nor middleware can tell.</summary>
+/// <summary>Tests that storing the response concurrently with the release of a <c>[Locked]</c> lock is invisible to clients and middleware.</summary>
 [Tier.Unit]
 public sealed class OpenReleaseTests
 {
@@ -94,7 +94,7 @@ public sealed class OpenReleaseTests
         services => services.AddEndpointLocking(),
         onKestrel: true);
 
-    /// <summary>Sends a request, and holds up its first release.</summary>
+    /// <summary>Sends a request and blocks its first release.</summary>
     private async Task<Task<HttpResponseMessage>> UntilReleaseAsync(TestApp app)
     {
         app.Locks.ReleaseGate = _release.Task;

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Requests with one key that meet, and what happens if the first one is interrupted.</summary>
+/// <summary>Tests concurrent requests with the same key, and interruptions of the first request.</summary>
 [Tier.Unit]
 public sealed class RepeatedRequestTests
 {
@@ -73,7 +73,7 @@ public sealed class RepeatedRequestTests
         await LoseLockAsync(app);
         _gate.SetResult();
 
-        // The first request waits for the second one to have answered.
+        // The first request waits until the second one has responded.
         (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
         _secondAnswered.SetResult();
 
@@ -167,7 +167,7 @@ public sealed class RepeatedRequestTests
         _started.TrySetResult();
         await _gate.Task;
         if (cancellationToken.IsCancellationRequested)
-            await _secondAnswered.Task.WithPatience(); // It has lost its lock, and does not look.
+            await _secondAnswered.Task.WithPatience(); // The handler ignores the loss of its lock.
         return $"Run {run}";
     }
 

@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>A repeated request gets the first answer, and the endpoint runs once.</summary>
+/// <summary>Tests that a duplicate request receives the first response and that the endpoint runs only once.</summary>
 [Tier.Unit]
 public sealed class ReplayTests
 {

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>The orders in which paused requests, twins and the end of a record can meet.</summary>
+/// <summary>Tests the interleavings of paused requests, twin endpoints, and record expiration.</summary>
 [Tier.Unit]
 public sealed class RequestRecordsTests : IDisposable
 {
@@ -24,7 +24,8 @@ public sealed class RequestRecordsTests : IDisposable
     [InlineData("shipping", "other bytes")]
     public async Task A_paused_request_cannot_store_its_answer_after_the_next_one_has_begun(string application, string bytes)
     {
-        var (paused, next) = (Request("billing"), Request(application, bytes));
+        var paused = Request("billing");
+        var next = Request(application, bytes);
         var ofPaused = await BeginAsync(paused, token: 1);
 
         (await BeginAsync(next, token: 2)).ShouldBeOfType<Verdict.Run>();
@@ -43,7 +44,8 @@ public sealed class RequestRecordsTests : IDisposable
     [Fact]
     public async Task The_answer_of_the_second_twin_outlives_that_of_the_first()
     {
-        var (billing, shipping) = (Request("billing"), Request("shipping"));
+        var billing = Request("billing");
+        var shipping = Request("shipping");
         await KeepAsync(billing, await BeginAsync(billing, token: 1), token: 1);
         _time.Advance(KeepFor * 0.9);
         await KeepAsync(shipping, await BeginAsync(shipping, token: 2), token: 2);

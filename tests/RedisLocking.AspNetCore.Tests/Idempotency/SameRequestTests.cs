@@ -5,7 +5,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>A client that builds its request again may write it differently. If it got 422 for that, it would take a new key and pay twice.</summary>
+/// <summary>
+/// Tests which requests are considered equal. A client that rebuilds a request might serialize it differently. If it received 422, it would choose a
+/// new key and pay twice.
+/// </summary>
 [Tier.Unit]
 public sealed class SameRequestTests
 {

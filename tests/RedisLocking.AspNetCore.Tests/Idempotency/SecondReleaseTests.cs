@@ -6,7 +6,10 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>During an upgrade, old and new processes replay each other's answers. The values are those that 919c41d wrote to Redis for this request.</summary>
+/// <summary>
+/// Tests that old and new processes replay each other's responses during an upgrade. The constants are what commit 919c41d wrote to Redis for this
+/// request.
+/// </summary>
 [Tier.Unit]
 public sealed class SecondReleaseTests
 {

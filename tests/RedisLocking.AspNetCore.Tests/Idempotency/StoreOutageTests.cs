@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>What clients get while Redis does not answer.</summary>
+/// <summary>Tests idempotent endpoints while Redis is unavailable.</summary>
 [Tier.System]
 public sealed class StoreOutageTests
 {

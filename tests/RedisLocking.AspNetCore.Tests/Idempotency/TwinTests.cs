@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Endpoints with one route get the same key, such as the id of an event. Each runs once, and replays its own answer.</summary>
+/// <summary>Tests endpoints that have the same route and receive the same key, such as an event ID. Each runs once and replays its own response.</summary>
 [Tier.Unit]
 public sealed class TwinTests : IDisposable
 {
@@ -84,7 +84,7 @@ public sealed class TwinTests : IDisposable
         (await after.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
     }
 
-    // A request waits, because the release of the one before it may still be under way.
+    // Requests wait for the key, because the previous request's release might still be in progress.
     private Task<TestApp> StartAsync(Action<WebApplication> map, string? application = null) => IdempotentApp.StartAsync(
         map,
         options => (options.Application, options.DefaultPolicy) = (application, new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }),

@@ -7,7 +7,7 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.AspNetCore.Tests.Optimistic;
 
-/// <summary>Versions over HTTP: ETag, If-Match and If-None-Match.</summary>
+/// <summary>Tests optimistic concurrency over HTTP with <c>ETag</c>, <c>If-Match</c>, and <c>If-None-Match</c>.</summary>
 [Tier.Unit]
 public sealed class ETagTests
 {

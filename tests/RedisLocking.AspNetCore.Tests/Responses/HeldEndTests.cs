@@ -11,8 +11,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Responses;
 
 /// <summary>
-/// A client that has its whole answer never meets its own lock: whatever way the answer is written, its end is not sent
-/// before the release, and everything before it is.
+/// Tests that a client with a complete response never conflicts with its own lock. However the response is written, its end is sent only after the
+/// release, and everything before the end is sent immediately.
 /// </summary>
 [Tier.Unit]
 public sealed class HeldEndTests
@@ -131,7 +131,7 @@ public sealed class HeldEndTests
 
         var answer = ReadAsync(app.Http, HttpMethod.Get, version);
         await app.Locks.ReleaseAsked.WithPatience();
-        await Task.Delay(50); // What is not held back would have come meanwhile; a machine too busy for that proves less.
+        await Task.Delay(50); // Gives data that isn't deferred time to arrive. A busy machine only weakens the test.
         answer.IsCompleted.ShouldBeFalse();
         release.SetResult();
 
@@ -149,7 +149,7 @@ public sealed class HeldEndTests
 
         var answer = ReadAsync(app.Http, HttpMethod.Head, version);
         await app.Locks.ReleaseAsked.WithPatience();
-        await Task.Delay(50); // As above.
+        await Task.Delay(50); // Gives data that isn't deferred time to arrive.
         answer.IsCompleted.ShouldBeFalse();
         release.SetResult();
 

@@ -8,7 +8,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Responses;
 
-/// <summary>A small answer of unknown length is kept back as a whole, and a stream for no longer than a moment. On a clock that stands still until it is moved.</summary>
+/// <summary>
+/// Tests that a small response of unknown length is deferred entirely, and that a stream is delayed only briefly. The tests use a manual clock.
+/// </summary>
 [Tier.Unit]
 public sealed class HeldFlushTests
 {
@@ -48,7 +50,7 @@ public sealed class HeldFlushTests
         var headers = app.Http.GetAsync("", HttpCompletionOption.ResponseHeadersRead);
         await app.Locks.ReleaseAsked.WithPatience();
         _time.Advance(Moment);
-        await Task.Delay(50); // What is not held back would have come meanwhile; a machine too busy for that proves less.
+        await Task.Delay(50); // Gives data that isn't deferred time to arrive. A busy machine only weakens the test.
         headers.IsCompleted.ShouldBeFalse();
         release.SetResult();
 
@@ -72,7 +74,7 @@ public sealed class HeldFlushTests
 
         var headers = app.Http.GetAsync("", HttpCompletionOption.ResponseHeadersRead);
         await flushed.Task.WithPatience();
-        await Task.Delay(50); // As above.
+        await Task.Delay(50); // Gives data that isn't deferred time to arrive.
         headers.IsCompleted.ShouldBeFalse();
         _time.Advance(Moment);
 

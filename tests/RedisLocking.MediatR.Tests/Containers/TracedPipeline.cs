@@ -19,7 +19,7 @@ internal sealed record PlainRequest : IRequest<string>;
 [Locked("order:{Id}")]
 internal sealed record OrderRequest(int Id) : IRequest<string>;
 
-/// <summary>The only request that has a behavior class of its own.</summary>
+/// <summary>The only request that has a dedicated behavior class.</summary>
 [Locked("invoice")]
 internal sealed record InvoiceRequest : IRequest<string>;
 

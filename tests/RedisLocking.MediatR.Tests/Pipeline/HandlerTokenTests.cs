@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
-/// <summary>The handler hears of the loss by its own token, whatever the behaviors before it do with theirs.</summary>
+/// <summary>Tests that losing the lease cancels the handler's cancellation token, regardless of which token earlier behaviors pass on.</summary>
 [Tier.Unit]
 public sealed class HandlerTokenTests
 {

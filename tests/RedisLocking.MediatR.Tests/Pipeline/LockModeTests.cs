@@ -2,7 +2,7 @@ using MediatR;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
-/// <summary>Requests that read, that write, and of which a few may run at a time.</summary>
+/// <summary>Tests requests that use read locks, write locks, and semaphores.</summary>
 [Tier.Unit]
 public sealed class LockModeTests : IAsyncDisposable
 {

@@ -88,7 +88,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
 
         _app.Time.Advance(MaxHold);
 
-        // The token is cancelled on the thread pool; until it is, items may still come.
+        // The cancellation token is canceled on the thread pool, so more items can arrive until then.
         var lost = await Should.ThrowAsync<LockLostException>(ReadToTheEndAsync().WaitAsync(TimeSpan.FromSeconds(30)));
         lost.Name.ShouldBe("report");
 

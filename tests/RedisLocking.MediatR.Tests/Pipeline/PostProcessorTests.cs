@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
-/// <summary>A post-processor may be a unit of work that commits: the lock is held until then, or the start says that it is not.</summary>
+/// <summary>Tests post-processors, which might commit a unit of work. Either the lock is held until they complete, or startup logs a warning.</summary>
 [Tier.Unit]
 public sealed class PostProcessorTests
 {

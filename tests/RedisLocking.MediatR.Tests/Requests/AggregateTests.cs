@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
-/// <summary>The recipe of one lock for a whole aggregate (docs/mediatr.md): an order and its lines.</summary>
+/// <summary>Tests the documented pattern of using one lock for a whole aggregate, here an order and its lines.</summary>
 [Tier.Unit]
 public sealed class AggregateTests : IAsyncDisposable
 {

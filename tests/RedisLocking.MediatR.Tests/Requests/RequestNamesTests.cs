@@ -30,7 +30,7 @@ public sealed class RequestNamesTests
                 .ShouldBe(
                 [
                     $"-1.5#{Id}#Monday#true#x#2030-01-02T02%3A04%3A05.6780000Z#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z",
-                    $"-1.50#{Id}#Monday#True#x#2030-01-02T03%3A04%3A05.6780000+01%3A00#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z", // As before 0.4.
+                    $"-1.50#{Id}#Monday#True#x#2030-01-02T03%3A04%3A05.6780000+01%3A00#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z", // The legacy name.
                 ]);
         }
         finally

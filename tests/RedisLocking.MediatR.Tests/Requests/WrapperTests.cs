@@ -5,7 +5,7 @@ using RedisLocking.MediatR.Tests.Transactions;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
-/// <summary>A wrapper takes the locks of the request inside of it.</summary>
+/// <summary>Tests wrappers, which acquire the locks of their inner request.</summary>
 [Tier.Unit]
 public sealed class WrapperTests : IAsyncDisposable
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Transactions;
 
-/// <summary>Requests that bring their handler along, and an application with a <see cref="RecordedDatabase"/> for them.</summary>
+/// <summary>Creates an application with a <see cref="RecordedDatabase"/>, for requests that carry their handler as a delegate.</summary>
 internal static class FencedApp
 {
     public static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
@@ -19,7 +19,7 @@ internal static class FencedApp
 
     public static RecordedDatabase Database(this TestApp app) => app.Get<RecordedDatabase>();
 
-    /// <summary>A handler that records a step.</summary>
+    /// <summary>Returns a handler that records the specified step.</summary>
     public static Func<Task> Step(this TestApp app, string step) => () => app.Database().StepAsync(step);
 
     private static TestApp Run<TRequest>(this TestApp app)

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Transactions;
 
-/// <summary>A fenced handler sends locked requests.</summary>
+/// <summary>Tests locked requests that are sent by a fenced handler.</summary>
 [Tier.Unit]
 public sealed class NestedTransactionTests : IAsyncDisposable
 {
@@ -108,7 +108,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
             await goOn.Task;
             await _app.Database().StepAsync("late");
         }))));
-        await Eventually.BecomesTrueAsync(() => Steps.Contains("guard b"), "the nested request has begun");
+        await Eventually.BecomesTrueAsync(() => Steps.Contains("guard b"), "the nested request has started");
         goOn.SetResult();
         await outer.WithPatience();
 
@@ -135,7 +135,8 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task A_request_that_comes_during_the_commit_has_its_own_transaction_afterwards()
     {
-        var (commits, isSent) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var commits = new TaskCompletionSource();
+        var isSent = new TaskCompletionSource();
         Task? late = null;
         _app.Database().Before["commit"] = () =>
         {

@@ -4,8 +4,8 @@ using System.Runtime.Loader;
 namespace RedisLocking.MediatR.Tests.Versions;
 
 /// <summary>
-/// Users bring their own version of MediatR, and one binary serves them all: the same RedisLocking.MediatR.dll, and the same
-/// handlers, with the version that this repository builds on and with a newer one in its place.
+/// Tests that the same RedisLocking.MediatR.dll and the same handlers work with both the minimum MediatR version and a newer one, because users
+/// choose their own version.
 /// </summary>
 [Tier.Unit]
 public sealed class NewerMediatRTests
@@ -28,7 +28,7 @@ public sealed class NewerMediatRTests
         return (Task<string>)scenario.GetMethod(nameof(VersionedScenario.RunAsync))!.Invoke(null, [outermost])!;
     }
 
-    /// <summary>Loads what is bound to MediatR a second time, with the newer one; everything else it shares with the tests.</summary>
+    /// <summary>Reloads the assemblies that depend on MediatR against the newer version, and shares all other assemblies with the tests.</summary>
     private sealed class NewerMediatR() : AssemblyLoadContext("newer MediatR")
     {
         private static readonly string Newer = typeof(NewerMediatRTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()

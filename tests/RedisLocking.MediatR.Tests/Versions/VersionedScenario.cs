@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Versions;
 
-/// <summary>What a user does with the behaviors, told in one line: run once with each version of MediatR.</summary>
+/// <summary>Runs a typical usage scenario and summarizes the result in one line. It runs once for each MediatR version.</summary>
 internal static class VersionedScenario
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
@@ -29,7 +29,7 @@ internal static class VersionedScenario
             await LoseAsync(sender));
     }
 
-    // Newer versions have this extension in a class of another name, which a user's compiler finds.
+    // Newer versions declare this extension method in a class with a different name, so it's called by reflection.
     private static void AddMediatR(IServiceCollection services, bool outermost)
     {
         var configuration = new MediatRServiceConfiguration { TypeEvaluator = _ => false };

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>Endpoints, MediatR and <see cref="IMessageLocks"/> share one transaction.</summary>
+/// <summary>Tests that endpoints, MediatR, and <see cref="IMessageLocks"/> share one transaction.</summary>
 [Tier.System]
 public sealed class FencedMessageTests
 {
@@ -17,7 +17,8 @@ public sealed class FencedMessageTests
     {
         await using var root = AddDatabase(new ServiceCollection()).BuildServiceProvider();
         await using var scope = root.CreateAsyncScope();
-        var (locks, database) = (root.GetRequiredService<IMessageLocks>(), root.GetRequiredService<RecordedDatabase>());
+        var locks = root.GetRequiredService<IMessageLocks>();
+        var database = root.GetRequiredService<RecordedDatabase>();
 
         (await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), WriteAsync))).Message.ShouldContain("RunAsync(message, services, work)");
         await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), root, WriteAsync));
@@ -72,7 +73,8 @@ public sealed class FencedMessageTests
             await messages.RunAsync(new Count(), _ => Task.CompletedTask);
         });
         await app.StartAsync();
-        var (database, locks) = (app.Services.GetRequiredService<RecordedDatabase>(), app.Services.GetRequiredService<TestLocks>());
+        var database = app.Services.GetRequiredService<RecordedDatabase>();
+        var locks = app.Services.GetRequiredService<TestLocks>();
         IReadOnlyList<LockName> held = [];
         database.Before["commit"] = () => Task.FromResult(held = locks.Held);
 

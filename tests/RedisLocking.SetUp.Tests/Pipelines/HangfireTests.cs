@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>The recipe of docs/jobs.md on two servers, each with a storage of its own.</summary>
+/// <summary>Tests the documented Hangfire job on two Hangfire servers with separate storage.</summary>
 [Tier.System]
 public sealed class HangfireTests
 {
@@ -17,7 +17,7 @@ public sealed class HangfireTests
         var reports = new WrittenReports();
         using InMemoryStorage early = new(), late = new();
 
-        // Both servers look for due jobs between two occurrences, and so would each give the job another time.
+        // Both servers poll between two occurrences, so by default each would assign a different time to the job.
         foreach (var storage in new[] { early, late })
             Schedule(new RecurringJobManager(storage), "*/2 * * * * *");
 

@@ -11,7 +11,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>The recipe of docs/jobs.md on two schedulers that know nothing of each other.</summary>
+/// <summary>Tests the documented Quartz job on two independent schedulers.</summary>
 [Tier.Unit]
 public sealed class QuartzTests
 {
@@ -44,7 +44,8 @@ public sealed class QuartzTests
     {
         await using var locks = new InMemoryLockProvider();
         await using var running = await locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero);
-        var (reports, application) = (new WrittenReports(), new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance));
+        var reports = new WrittenReports();
+        var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
         var scheduler = await ScheduleAsync(new Jobs(new NightlyReport(locks, reports, application)));
         await scheduler.Start();
         await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the scheduler waits");
@@ -57,7 +58,7 @@ public sealed class QuartzTests
 
     private static async Task<IScheduler> ScheduleAsync(Jobs jobs)
     {
-        // Each late trigger counts as a misfire.
+        // With this threshold, every late trigger is treated as a misfire.
         var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString(), ["quartz.jobStore.misfireThreshold"] = "1" };
         var scheduler = await new StdSchedulerFactory(settings).GetScheduler();
         scheduler.JobFactory = jobs;
@@ -89,7 +90,7 @@ public sealed class QuartzTests
     }
     #endregion
 
-    /// <summary>Runs the job, and notes the occurrences for which it has ended without an exception.</summary>
+    /// <summary>Runs the job and records the occurrences for which it completed without an exception.</summary>
     private sealed class Jobs(IJob job) : IJobFactory, IJob
     {
         public ConcurrentQueue<DateTimeOffset> Ended { get; } = new();

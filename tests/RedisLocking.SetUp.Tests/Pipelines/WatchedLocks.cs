@@ -2,7 +2,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>A wrapper that uses only the public API. It tells of each name that its callers use.</summary>
+/// <summary>A provider wrapper that uses only the public API and reports each lock name that its callers use.</summary>
 #region wrapped-provider
 public sealed class WatchedLocks(ILockProvider inner, Action<LockName> seen) : ILockProvider, IServiceProvider
 {

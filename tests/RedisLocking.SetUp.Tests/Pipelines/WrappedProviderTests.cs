@@ -5,7 +5,7 @@ using RedLockNet;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>A provider in Redis keeps its features behind the wrapper of docs/locks.md, and behind our own.</summary>
+/// <summary>Tests that the Redis provider's features remain available through the documented wrapper and through <c>TogetherWith</c>.</summary>
 [Tier.Redis]
 public sealed class WrappedProviderTests
 {

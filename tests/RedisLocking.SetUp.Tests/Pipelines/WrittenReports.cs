@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>The occurrences for which a scheduler's job has done its work.</summary>
+/// <summary>Records the occurrences for which a scheduled job has run.</summary>
 public sealed class WrittenReports
 {
     private readonly ConcurrentQueue<DateTimeOffset> _occurrences = new();

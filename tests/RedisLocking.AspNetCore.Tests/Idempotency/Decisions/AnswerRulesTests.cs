@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>The rules over every state that any order of events can reach, also if middleware calls the endpoint several times.</summary>
+/// <summary>Tests the response rules in every reachable state, including states in which middleware has called the endpoint multiple times.</summary>
 [Tier.Unit]
 public sealed class AnswerRulesTests
 {
@@ -109,7 +109,7 @@ public sealed class AnswerRulesTests
         return found;
     }
 
-    // No transaction begins for a request that is held back.
+    // A request whose response is suppressed never begins a transaction.
     private static IEnumerable<AnswerState> Successors(AnswerState state) =>
     [
         state.BeginHandler(), state.Discard(), state.KeepByEndpoint(), state.HoldBack(DiscardReason.Outdated), state.HoldBack(DiscardReason.Outage),

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>What is stored, sent and reported in every <see cref="Situation"/>. <c>UPDATE_ANSWER_TABLE=1</c> writes the table again.</summary>
+/// <summary>Verifies what is stored, sent, and reported in every <see cref="Situation"/>. Set <c>UPDATE_ANSWER_TABLE=1</c> to regenerate the table.</summary>
 [Tier.Unit]
 public sealed class AnswerTableTests
 {
@@ -43,7 +43,7 @@ public sealed class AnswerTableTests
         failed.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && row.Outcome.Stored == Nothing);
     }
 
-    // "At most once" keeps any answer of a handler that has begun, because the handler must not run again.
+    // AtMostOnce stores any response from a handler that has started, because the handler must not run again.
     [Fact]
     public async Task A_success_that_hides_a_failure_is_rolled_back_and_stored_only_for_at_most_once()
     {

@@ -1,9 +1,9 @@
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Writes a table of many rows as a tree that a person can read. It leaves out only facts that do not change the result.</summary>
+/// <summary>Formats a large table as a readable decision tree, omitting only the facts that don't affect the result.</summary>
 internal static class DecisionTree
 {
-    /// <summary>The fact that says most about the result is asked first. Values with equal branches share a line.</summary>
+    /// <summary>Branches first on the fact that best predicts the result. Values with identical subtrees share a line.</summary>
     public static string Write(string[] names, IReadOnlyCollection<(string[] Facts, string Result)> rows)
     {
         if (rows.DistinctBy(row => row.Result).Count() == 1)

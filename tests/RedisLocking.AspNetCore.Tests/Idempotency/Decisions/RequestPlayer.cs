@@ -14,15 +14,15 @@ using RedisLocking.AspNetCore.Transactions;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>What became of a request.</summary>
+/// <summary>Describes the outcome of a simulated request.</summary>
 /// <param name="InTransaction">What its transaction has committed.</param>
-/// <param name="Stored">What the store was asked to keep after the endpoint.</param>
-/// <param name="Sent">What the client gets.</param>
+/// <param name="Stored">What was passed to the store after the endpoint completed.</param>
+/// <param name="Sent">What the client receives.</param>
 /// <param name="Reported">The result in the metrics, and the events in the log.</param>
 /// <param name="AwaitsRelease">Whether the client waits for the release of the key.</param>
 internal sealed record Outcome(string InTransaction, string Stored, string Sent, string Reported, bool AwaitsRelease);
 
-/// <summary>Plays situations through <see cref="IdempotentRun"/> and <see cref="FencedRequests"/>, without a server and on the caller's thread.</summary>
+/// <summary>Simulates situations with <see cref="IdempotentRun"/> and <see cref="FencedRequests"/> on the calling thread, without a web server.</summary>
 internal sealed class RequestPlayer : IMeterFactory, ILogger<IdempotentRun>
 {
     public const string Nothing = "nothing";
@@ -73,7 +73,7 @@ internal sealed class RequestPlayer : IMeterFactory, ILogger<IdempotentRun>
         var reported = string.Join(", ", _counted.Concat(_logged.Order(StringComparer.Ordinal)));
         return new Outcome(database.InTransaction, database.Stored, server.Sent, reported, awaitsRelease);
 
-        // Like an error handler that buffers, it replaces whatever the endpoint has answered or thrown.
+        // Like a buffering error handler, this middleware replaces whatever the endpoint returned or threw.
         async Task RunMiddlewareAsync(HttpContext context)
         {
             var body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
@@ -86,7 +86,8 @@ internal sealed class RequestPlayer : IMeterFactory, ILogger<IdempotentRun>
             database.HasEndpointEnded = true;
 
             var length = situation.Body is BodyKind.PassedOn ? MaxAnswerBytes + 1 : 1;
-            (context.Response.StatusCode, context.Response.ContentLength) = (situation.Status, situation.Body is BodyKind.CutOff ? length + 1 : length);
+            context.Response.StatusCode = situation.Status;
+            context.Response.ContentLength = situation.Body is BodyKind.CutOff ? length + 1 : length;
             await context.Response.Body.WriteAsync(new byte[length]);
             Interrupt(situation.Interruption, server, lease);
         }
@@ -240,8 +241,8 @@ internal sealed class RequestPlayer : IMeterFactory, ILogger<IdempotentRun>
             InTransaction = situation.Transaction switch
             {
                 TransactionKind.CommitThrows => throw new FormatException(),
-                TransactionKind.CommitOutage => throw new LockUnavailableException(Address.Name, "The database is away."),
-                TransactionKind.CommitLost => throw new LockLostException(Address.Name, "A later request has begun."),
+                TransactionKind.CommitOutage => throw new LockUnavailableException(Address.Name, "The database is unavailable."),
+                TransactionKind.CommitLost => throw new LockLostException(Address.Name, "A newer request has started."),
                 _ => _written is null ? "data" : $"data and {Describe(_written)}",
             };
             return Task.CompletedTask;
@@ -263,7 +264,7 @@ internal sealed class RequestPlayer : IMeterFactory, ILogger<IdempotentRun>
             throw new NotSupportedException();
 
         private static ValueTask<bool> Reply(bool fails, bool refuses) =>
-            fails ? throw new LockUnavailableException(Address.Name, "The store is away.") : new(!refuses);
+            fails ? throw new LockUnavailableException(Address.Name, "The store is unavailable.") : new(!refuses);
 
         private static string Describe(AnswerToKeep answer) =>
             Address.ReadAnswer(new AnswerRecord(answer.Token, answer.Request, answer.Answer))!.Body is null ? "the status" : "the answer";

@@ -1,21 +1,21 @@
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>All that can happen to the first request of a key, in the order in which it happens.</summary>
-/// <param name="Start">The policy, and whether the handler begins.</param>
+/// <summary>Describes the events that can affect the first request with an idempotency key, in the order in which they occur.</summary>
+/// <param name="Start">The policy, and whether the handler starts.</param>
 /// <param name="Discards">Whether the endpoint calls <c>DoNotKeepAnswer</c>.</param>
 /// <param name="KeepsWithData">Whether the endpoint calls <c>KeepAnswerAsync</c>.</param>
-/// <param name="Transaction">What becomes of the fenced transaction.</param>
-/// <param name="Status">The status after the middleware that follows <c>UseIdempotency</c>. The endpoint sends 201. The policy does not keep 203.</param>
+/// <param name="Transaction">The outcome of the fenced transaction.</param>
+/// <param name="Status">The status after the middleware that follows <c>UseIdempotency</c>. The endpoint sends 201. The policy doesn't store 203.</param>
 /// <param name="Body">The body after that middleware.</param>
 /// <param name="Interruption">What happens before that middleware returns.</param>
-/// <param name="Store">The reply of the store, if it is asked to keep the answer.</param>
+/// <param name="Store">How the store replies to an attempt to store the response.</param>
 internal sealed record Situation(
     StartKind Start, bool Discards, bool KeepsWithData, TransactionKind Transaction,
     int Status, BodyKind Body, InterruptionKind Interruption, StoreKind Store)
 {
     public bool IsAtMostOnce => Start is not (StartKind.NoHandler or StartKind.Handler);
 
-    /// <summary>Every combination, each with a store that accepts.</summary>
+    /// <summary>Gets every combination, each with a store that accepts the response.</summary>
     public static IEnumerable<Situation> All =>
         from start in Enum.GetValues<StartKind>()
         from discards in (bool[])[false, true]
@@ -27,7 +27,7 @@ internal sealed record Situation(
         select new Situation(start, discards, keepsWithData, transaction, status, body, interruption, StoreKind.Accepts);
 }
 
-/// <summary>"Once" is <see cref="IdempotencyPolicy.AtMostOnce"/>, whose record of the start can be refused or fail.</summary>
+/// <summary>Specifies how a request starts. "Once" means <see cref="IdempotencyPolicy.AtMostOnce"/>, whose start record can be rejected or fail.</summary>
 internal enum StartKind
 {
     NoHandler,
