@@ -28,7 +28,7 @@ internal sealed class TemplateParser
     private string? FindMistake()
     {
         if (_text.Length == 0)
-            return "is empty: it is text with placeholders, such as 'order:{id}'.";
+            return "is empty. Specify text with placeholders, such as 'order:{id}'.";
         if (Utf16.IndexOfLoneSurrogate(_text) is var half and >= 0)
             return $"is not valid Unicode: it has an unpaired surrogate at index {half}.";
 
@@ -40,7 +40,7 @@ internal sealed class TemplateParser
 
         EndLiteral();
         return _literals.Sum(Encoding.UTF8.GetByteCount) > LockName.MaxBytes
-            ? $"is too long: its text alone has more than the {LockName.MaxBytes} bytes that a name may have."
+            ? $"is too long: its literal text has more than the {LockName.MaxBytes} bytes that are allowed in a lock name."
             : null;
     }
 
@@ -63,7 +63,7 @@ internal sealed class TemplateParser
 
         return character == '{'
             ? ReadPlaceholder()
-            : $"has a '}}' at index {_position} that closes nothing; a brace of the name itself is written '}}}}'.";
+            : $"has a '}}' at index {_position} that closes nothing; write '}}}}' for a literal brace.";
     }
 
     private string? ReadPlaceholder()
@@ -71,11 +71,14 @@ internal sealed class TemplateParser
         var open = _position;
         var close = _text.AsSpan(open + 1).IndexOfAny('{', '}') + open + 1;
         if (close == open || _text[close] == '{')
-            return $"has a '{{' at index {open} that is not closed; a brace of the name itself is written '{{{{'.";
+            return $"has a '{{' at index {open} that is not closed; write '{{{{' for a literal brace.";
 
         EndLiteral();
         if (_placeholders.Count > 0 && !NameValue.HasSeparator(_literals[^1]))
-            return $"has no separator before the placeholder at index {open}, so different values could make one name; put one of {NameValue.SeparatorDisplayList} between {_placeholders[^1]} and it.";
+        {
+            return $"has no separator before the placeholder at index {open}, so different values could produce the same name; "
+                + $"put one of {NameValue.SeparatorDisplayList} between {_placeholders[^1]} and it.";
+        }
 
         _position = close + 1;
         return AddPlaceholder(open, _text[open..(close + 1)]);
@@ -87,9 +90,9 @@ internal sealed class TemplateParser
         var colon = parts[0].IndexOf(':', StringComparison.Ordinal);
         var (source, path) = colon < 0 ? (null, parts[0]) : (parts[0][..colon], parts[0][(colon + 1)..]);
         if (path.Length == 0 || path.AsSpan().Trim().Length < path.Length)
-            return $"has the placeholder {text} at index {open}, which names no value: it is written {{path}} or {{source:path|modifier}}, without spaces.";
+            return $"has the placeholder {text} at index {open}, which names no value; use {{path}} or {{source:path|modifier}}, without spaces.";
         if (source is not null && (source.Length == 0 || !source.All(char.IsAsciiLetterOrDigit)))
-            return $"has the placeholder {text} at index {open}, whose source is not made of letters and digits: it is written {{source:path|modifier}}.";
+            return $"has the placeholder {text} at index {open}, whose source is not made of letters and digits; use {{source:path|modifier}}.";
 
         string[] modifiers = [.. parts.Skip(1)];
         var functions = new Func<string, string>[modifiers.Length];

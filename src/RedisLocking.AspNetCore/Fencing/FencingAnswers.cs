@@ -11,17 +11,17 @@ internal static class FencingAnswers
     private const string PreconditionRequired = "https://tools.ietf.org/html/rfc6585#section-3";
 
     public static Task StaleAsync(HttpContext context) => AnswerAsync(
-        context, StatusCodes.Status412PreconditionFailed, "The lock has gone to somebody else",
-        "A request with a later fencing token has already arrived. The sender of this request no longer holds the lock.",
+        context, StatusCodes.Status412PreconditionFailed, "The fencing token is stale",
+        "A request with a higher fencing token has already been received. The sender of this request no longer holds the lock.",
         GrpcStatusCode.FailedPrecondition);
 
     public static Task MissingAsync(HttpContext context) => AnswerAsync(
         context, StatusCodes.Status428PreconditionRequired, "A fencing token is required",
-        $"Send the token of the lock in the header {FencingHeaders.Token}.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
+        $"Send the lock's fencing token in the {FencingHeaders.Token} header.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
 
     public static Task UnreadableAsync(HttpContext context) => AnswerAsync(
-        context, StatusCodes.Status400BadRequest, "The fencing token cannot be read",
-        $"The header {FencingHeaders.Token} must be one whole number of 1 or more, and {FencingHeaders.Resource} may have one value.",
+        context, StatusCodes.Status400BadRequest, "The fencing token is invalid",
+        $"The {FencingHeaders.Token} header must be a single positive integer, and {FencingHeaders.Resource} can have at most one value.",
         GrpcStatusCode.InvalidArgument);
 
     private static Task AnswerAsync(HttpContext context, int statusCode, string title, string detail, GrpcStatusCode grpcStatus, string? type = null) =>

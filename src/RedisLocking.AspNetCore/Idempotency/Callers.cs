@@ -28,6 +28,7 @@ internal sealed class Callers(IOptions<IdempotencyOptions> options)
         return user.Identity?.Name is { Length: > 0 } name
             ? $"name {name}"
             : throw new InvalidOperationException(
-                $"The signed-in user has neither an id nor a name, so its idempotency keys cannot be kept apart from those of others. Set {nameof(IdempotencyOptions)}.{nameof(IdempotencyOptions.Caller)}.");
+                "Cannot scope idempotency keys to the caller because the authenticated user has neither an ID nor a name. "
+                + $"Set {nameof(IdempotencyOptions)}.{nameof(IdempotencyOptions.Caller)}.");
     }
 }

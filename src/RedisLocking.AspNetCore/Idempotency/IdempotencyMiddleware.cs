@@ -24,7 +24,7 @@ internal sealed class IdempotencyMiddleware(
     private static readonly UnusableRequest MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
     private static readonly UnusableRequest InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
     private static readonly UnusableRequest WithOtherCoding = new(
-        StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request.");
+        StatusCodes.Status406NotAcceptable, "The request was already processed. To get its response, send the original Accept-Encoding header.");
 
     /// <summary>
     /// Gets or sets a value indicating whether this middleware directly wraps the endpoint. If it does, all other middleware, such as the request

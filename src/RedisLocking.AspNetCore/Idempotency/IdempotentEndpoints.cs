@@ -93,7 +93,7 @@ internal sealed class IdempotentEndpoints
     private IdempotentEndpoint Read(Endpoint endpoint, IdempotentAttribute idempotent)
     {
         if (endpoint.IsHubOrGrpc())
-            throw Mistake("It is a SignalR hub or a gRPC method, whose answers cannot be kept.", innerException: null);
+            throw Mistake("It is a SignalR hub or a gRPC method, whose responses cannot be stored.", innerException: null);
 
         try
         {

@@ -96,7 +96,11 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
         }
 
         if (answer.Body is not { } body || body.Length > policy.MaxAnswerBytes)
-            throw new InvalidOperationException($"The answer cannot be stored with the data: it is a stream, or larger than {nameof(IdempotencyPolicy.MaxAnswerBytes)} ({policy.MaxAnswerBytes} bytes).");
+        {
+            throw new InvalidOperationException(
+                "Cannot store the response with the data because it is a stream "
+                + $"or larger than {nameof(IdempotencyPolicy.MaxAnswerBytes)} ({policy.MaxAnswerBytes} bytes).");
+        }
 
         if (policy.AtMostOnce || policy.Keeps(answer.Status))
         {

@@ -12,7 +12,7 @@ internal static class VersionAnswers
 
     public static Task MissingAsync(HttpContext context) => AnswerAsync(
         context, StatusCodes.Status428PreconditionRequired, "A version is required",
-        "Read the entry, and send its ETag in the header If-Match.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
+        "Read the entry, and send its ETag in the If-Match header.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
 
     /// <summary>
     /// Returns 412. If the conflict concerns a single entry, the response includes its current version as an <c>ETag</c>, although the exception
@@ -23,15 +23,15 @@ internal static class VersionAnswers
         if (conflict is { Conflicts.Count: 1, Current: { } current })
             context.Response.GetTypedHeaders().ETag = ETags.Of(current.Version);
         return AnswerAsync(
-            context, StatusCodes.Status412PreconditionFailed, "The entry has changed", "Somebody else has changed the entry since it was read. Read it again.",
+            context, StatusCodes.Status412PreconditionFailed, "The entry has changed", "The entry was modified after it was read. Read it again.",
             GrpcStatusCode.FailedPrecondition);
     }
 
     public static Task UnreadableAsync(HttpContext context, string why) =>
-        AnswerAsync(context, StatusCodes.Status400BadRequest, "The header If-Match cannot be read", why, GrpcStatusCode.InvalidArgument);
+        AnswerAsync(context, StatusCodes.Status400BadRequest, "The If-Match header is invalid", why, GrpcStatusCode.InvalidArgument);
 
     public static Task ConflictAsync(HttpContext context) => AnswerAsync(
-        context, StatusCodes.Status409Conflict, "The entry has changed", "Somebody else has changed the entry while this request was processed. Try again.",
+        context, StatusCodes.Status409Conflict, "The entry has changed", "The entry was modified concurrently with this request. Try again.",
         GrpcStatusCode.Aborted);
 
     public static Task UnavailableAsync(HttpContext context)

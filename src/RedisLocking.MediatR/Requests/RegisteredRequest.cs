@@ -21,10 +21,10 @@ internal static class RegisteredRequest
         IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) && LockedMessage.WrapsNoMessage(type);
 
     public static LockedMessageException FencedStream(Type type) =>
-        new(type, "it is [Fenced], but the reader of a stream would get items before the commit; let a request return a list");
+        new(type, "it is [Fenced], but the reader of a stream would get items before the commit; use a request that returns a list");
 
     public static LockedMessageException WithoutScope(Type type) =>
-        new(type, "it is [Fenced], but the behavior that locks does not know the services of its handler; call builder.AddRedisLocks()");
+        new(type, "it is [Fenced], but the locking behavior cannot access the handler's service scope; call builder.AddRedisLocks()");
 
     /// <summary>Finds an attribute that has no effect on one of the application's requests, notifications, or handlers.</summary>
     public static AttributeWithoutReader? FindUnread(Type type, Func<Type, bool> isRegistered)
@@ -40,7 +40,11 @@ internal static class RegisteredRequest
         }
 
         if (type.IsAssignableTo(typeof(INotification)) && type.HasLock() && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
-            return Unread(AttributeWithoutReader.NameOn(type), "it is a notification, which has no pipeline, so nothing would take the lock; let its handlers send a request with the lock");
+        {
+            return Unread(
+                AttributeWithoutReader.NameOn(type),
+                "it is a notification, which has no pipeline, so the lock would never be acquired; send a locked request from its handlers");
+        }
         var misplaced = type.GetInterfaces()
             .Where(implemented => IsHandler(implemented) && isRegistered(implemented))
             .Select(handler => FindOnHandler(type, handler))

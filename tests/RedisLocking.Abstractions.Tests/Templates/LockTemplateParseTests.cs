@@ -35,7 +35,7 @@ public sealed class LockTemplateParseTests
     [InlineData("a:{id", "'{' at index 2 that is not closed")]
     [InlineData("a:{i{d}", "'{' at index 2 that is not closed")]
     [InlineData("a:{i{{d}", "'{' at index 2 that is not closed")]
-    [InlineData("a:{id}}", "'}' at index 6 that closes nothing; a brace of the name itself is written '}}'")]
+    [InlineData("a:{id}}", "'}' at index 6 that closes nothing; write '}}' for a literal brace")]
     [InlineData("}", "'}' at index 0 that closes nothing")]
     [InlineData("a:{}", "placeholder {} at index 2, which names no value")]
     [InlineData("a:{body:}", "placeholder {body:} at index 2, which names no value")]

@@ -33,7 +33,11 @@ public sealed class OutageTests : IAsyncDisposable
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe("paid without a lock");
 
-        _log.ShouldBe(["RedisLocking.MediatR Warning 1: Request Pay runs without its lock, as its policy says, because it is unknown whether it is free (LockUnavailableException)"]);
+        _log.ShouldBe(
+        [
+            "RedisLocking.MediatR Warning 1: The lock store is unavailable. "
+            + "Running request Pay without its lock, as allowed by its policy (LockUnavailableException)",
+        ]);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         if (FormBody.IsForm(request) && !request.Body.CanSeek && IsFormRead(context.Features))
         {
             throw new InvalidOperationException(
-                $"The endpoint '{endpoint.Tags.Route}' is [Idempotent], but its form was read too early, and cannot be compared with that of a repeated request. "
+                $"The endpoint '{endpoint.Tags.Route}' is [Idempotent], but its form was read too early, so duplicate requests cannot be detected. "
                 + "Call app.UseIdempotency() before app.UseAntiforgery() and other middleware that reads forms.");
         }
 

@@ -61,7 +61,7 @@ internal sealed record LockedMessage
 
         attribute ??= new LockedAttribute();
         if (attribute.ShowConflictInForm)
-            throw new LockedMessageException(type, $"only a page has a form; remove {nameof(LockedAttribute.ShowConflictInForm)} from [Locked]");
+            throw new LockedMessageException(type, $"{nameof(LockedAttribute.ShowConflictInForm)} applies only to pages; remove it from [Locked]");
         if (attribute.Inner is { } inner)
             return OfWrapper(type, attribute, inner);
         var hasTemplates = attribute.Templates.Count > 0;
@@ -151,7 +151,7 @@ internal sealed record LockedMessage
         var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0, ShareHeld: false, Methods: null }
             and { Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
         if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
-            throw new LockedMessageException(type, "it takes the locks of the message inside of it, so names, settings and [Fenced] belong on that message");
+            throw new LockedMessageException(type, "a wrapper uses the locks of its inner message, so names, settings and [Fenced] belong on that message");
 
         var property = PlaceholderPath.Property(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
         return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };

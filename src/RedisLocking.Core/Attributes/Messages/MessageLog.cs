@@ -8,12 +8,12 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// </summary>
 internal static partial class MessageLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "Request {Request} runs without its lock, as its policy says, because it is unknown whether it is free")]
+    [LoggerMessage(1, LogLevel.Warning, "The lock store is unavailable. Running request {Request} without its lock, as allowed by its policy")]
     public static partial void ProceedsWithoutLock(this ILogger logger, Exception unavailable, string request);
 
     [LoggerMessage(3, LogLevel.Error,
-        "Request {Request} takes no lock, because Inner of its [Locked] names a collection or a single value. "
-        + "Name the property that has one locked request, or replace Inner with a template")]
+        "Request {Request} runs without a lock, because Inner of its [Locked] refers to a collection or a single value. "
+        + "Set Inner to a property that contains one locked request, or replace it with a template")]
     public static partial void WrapsNoMessage(this ILogger logger, string request);
 
     [LoggerMessage(4, LogLevel.Warning,

@@ -40,7 +40,12 @@ internal sealed class PlaceholderPath
         _hasSpellings = WithSpellings.Contains(type);
         _format = Dates.Contains(type) ? "O" : null;
         if (type.IsByRefLike || !ValueText.ExistsFor(type))
-            throw new LockedMessageException(message, $"{placeholder} is a {type.Name}, which is not a single value; name a part of it: {{{placeholder.Path}.…}}, where it has {Properties(type)}");
+        {
+            throw new LockedMessageException(
+                message,
+                $"{placeholder} is a {type.Name}, which is not a single value; "
+                + $"name a part of it: {{{placeholder.Path}.…}}, where it has {Properties(type)}");
+        }
     }
 
     /// <exception cref="LockedMessageException">The type has no such property.</exception>
