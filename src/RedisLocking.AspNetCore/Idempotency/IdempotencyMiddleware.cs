@@ -158,7 +158,8 @@ internal sealed class IdempotencyMiddleware(
         endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStart.Watch(endpoint, next) : next;
 
     /// <summary>Acquires the key's lock and records the start of the request. If the lock isn't acquired, only reads the records.</summary>
-    private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
+    private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(
+        IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
         var records = new RequestRecords(answers, request, endpoint.Policy.KeepFor);
         var mutex = locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease);

@@ -15,7 +15,7 @@ internal sealed class KeyTemplate
         Reader = new NameReader([template], bindings, new ValueRules(isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed));
         _isRequired = isRequired;
         if (!Reader.Values.Any())
-            throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would share one key. Use a template such as {{header:x-requestid}}.");
+            throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would share one key. Example: {{header:x-requestid}}.");
     }
 
     public NameReader Reader { get; }

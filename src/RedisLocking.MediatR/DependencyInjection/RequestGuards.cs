@@ -37,9 +37,9 @@ internal static class RequestGuards
 
     /// <summary>Replaces the guards of single requests with open generic behaviors, which supply the lock.</summary>
     /// <remarks>
-    /// Only an open generic behavior covers generic requests and assemblies that are loaded later. It would make a later <c>TryAdd</c> of
-    /// the application do nothing, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards supply the lock
-    /// for a service provider that the application builds early.
+    /// Only an open generic behavior covers generic requests and assemblies that are loaded later. It would turn a later <c>TryAdd</c> by the
+    /// application into a no-op, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards supply the lock for a service
+    /// provider that the application builds early. They don't cover generic requests, or requests that have a dedicated behavior class.
     /// </remarks>
     public static void Supply(IServiceCollection services)
     {

@@ -148,8 +148,8 @@ internal sealed record LockedMessage
 
     private static LockedMessage OfWrapper(Type type, LockedAttribute attribute, string inner)
     {
-        var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0, ShareHeld: false, Methods: null }
-            and { Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
+        var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0 }
+            and { ShareHeld: false, Methods: null, Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
         if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
             throw new LockedMessageException(type, "a wrapper uses the locks of its inner message, so names, settings and [Fenced] belong on that message");
 
