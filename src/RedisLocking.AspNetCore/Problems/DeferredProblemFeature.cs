@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking.AspNetCore.Problems;
@@ -7,6 +8,9 @@ namespace RedisLocking.AspNetCore.Problems;
 /// <summary>Tracks a problem whose page is left to the application's status code pages. <see cref="ProblemPageFallback"/> adds it to a request.</summary>
 internal sealed class DeferredProblemFeature(HttpContext context)
 {
+    // [Idempotent] and [Fenced] replace this feature while they buffer the response, and run its callbacks before the error page is executed.
+    private readonly IHttpResponseFeature _serverResponse = context.Features.GetRequiredFeature<IHttpResponseFeature>();
+
     /// <summary>Gets the problem, or null if the request has none.</summary>
     public ProblemDetails? Problem { get; private set; }
 
@@ -15,7 +19,7 @@ internal sealed class DeferredProblemFeature(HttpContext context)
     {
         Problem = problem;
         context.Response.StatusCode = problem.Status!.Value;
-        context.Response.OnStarting(RestoreStatusCode);
+        _serverResponse.OnStarting(static state => ((DeferredProblemFeature)state).RestoreStatusCode(), this);
     }
 
     // The re-executed request has the original method. If it doesn't match the error page, another endpoint might respond with 404.

@@ -44,6 +44,17 @@ public sealed class ErrorPageTests
     }
 
     [Fact]
+    public async Task A_lock_conflict_of_an_idempotent_request_keeps_its_status_if_the_error_page_returns_404()
+    {
+        await using var app = await StartAsync(ErrorPages["catch-all 404"]);
+        app.Http.DefaultRequestHeaders.Add("Idempotency-Key", "a");
+
+        using var response = await PostAsync(app, "idempotent");
+
+        ((int)response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((409, ApplicationPage));
+    }
+
+    [Fact]
     public async Task An_empty_error_response_of_the_application_is_not_changed()
     {
         await using var app = await StartAsync(ErrorPages["GET only"]);
@@ -72,6 +83,7 @@ public sealed class ErrorPageTests
             {
                 addErrorPages(app);
                 app.MapPost("/attribute", () => "").RequireLock("order");
+                app.MapPost("/idempotent", () => "").RequireLock("order").RequireIdempotency();
                 app.MapPost("/conflict-in-code", string () => throw new LockConflictException("order", TimeSpan.Zero, TimeSpan.FromSeconds(1)));
                 app.MapPost("/lost-in-code", string () => throw new LockLostException("order", "The lease was lost.", null));
                 app.MapPost("/application-conflict", () => Results.Conflict());
