@@ -19,11 +19,11 @@ internal sealed class AssemblyUses
             .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
             .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
         _read = _named.Count == 0 ? [] : [.. OwnersOfGetters(metadata).Concat(TypeArguments(metadata)).Where(_named.ContainsKey).Select(type => _named[type])];
-        Opener = FindOpener(metadata);
+        Openers = FindOpeners(metadata);
     }
 
-    /// <summary>A method or a class of a driver with which it can open a connection to a database. Null if it uses none.</summary>
-    public string? Opener { get; }
+    /// <summary>The methods and classes of drivers with which it can open a connection to a database.</summary>
+    public IReadOnlyList<string> Openers { get; }
 
     /// <summary>Returns null under native AOT, which keeps no such metadata.</summary>
     public static unsafe AssemblyUses? Of(Assembly assembly) =>
@@ -37,7 +37,7 @@ internal sealed class AssemblyUses
     public bool Reads(string type) => _read.Contains(type);
 
     // A data source is also named to configure EF Core, so only its methods count.
-    private static string? FindOpener(MetadataReader metadata)
+    private static string[] FindOpeners(MetadataReader metadata)
     {
         var methods =
             from member in metadata.MemberReferences.Select(metadata.GetMemberReference)
@@ -47,9 +47,9 @@ internal sealed class AssemblyUses
             let type = NameOf((TypeReferenceHandle)member.Parent)
             where type is "DbProviderFactory" or "DbDataSource" or "NpgsqlDataSource" or "MySqlDataSource"
             select $"{type}.{method}";
-        return methods.FirstOrDefault()
-            ?? metadata.TypeReferences.Select(NameOf)
-                .FirstOrDefault(type => type is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection");
+        var classes = metadata.TypeReferences.Select(NameOf)
+            .Where(type => type is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection");
+        return [.. methods, .. classes];
 
         string NameOf(TypeReferenceHandle type) => metadata.GetString(metadata.GetTypeReference(type).Name);
     }
