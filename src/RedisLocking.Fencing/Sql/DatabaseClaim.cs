@@ -12,8 +12,11 @@ internal sealed class DatabaseClaim
 
     private ImmutableList<RowHolder> _holders = [];
 
-    /// <summary>Whether the lease has raised the row. A rollback may have undone that.</summary>
-    public bool IsRaised { get; set; }
+    /// <summary>Whether a context has recorded the token of the lease. A rollback might have undone that.</summary>
+    public bool IsRecorded { get; set; }
+
+    /// <summary>Whether a transaction has passed the guard of <see cref="SqlFence"/> with the lease.</summary>
+    public bool HasGuarded { get; set; }
 
     /// <summary>A later lease of the same scope, if no other holder has used the database in between. Its claim counts for this one.</summary>
     public ILockLease? Successor { get; set; }

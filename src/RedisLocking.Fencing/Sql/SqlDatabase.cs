@@ -36,6 +36,12 @@ internal abstract class SqlDatabase
     /// </summary>
     public virtual string ShareRow => FindClaim;
 
+    /// <summary>
+    /// Like <see cref="ShareRow"/>, and updates the row, so that <see cref="Guard"/> fails in a snapshot that is older than the commit. SQLite needs
+    /// no update, because it rejects every write from an outdated snapshot.
+    /// </summary>
+    public virtual string TouchRow => ShareRow;
+
     /// <summary>Returns a row if a later lease has claimed the lock. A query that locks nothing would fix MySQL's snapshot before the claim.</summary>
     public string ShareLaterRow => ShareRow.Replace(IsClaimed, IsLater, StringComparison.Ordinal);
 

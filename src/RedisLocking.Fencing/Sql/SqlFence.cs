@@ -170,7 +170,8 @@ public sealed class SqlFence
         {
             lease.ThrowIfLost();
             List<FenceClaim> toRaise = [];
-            foreach (var claim in FenceClaim.Of(lease))
+            var claims = FenceClaim.Of(lease);
+            foreach (var claim in claims)
             {
                 if (!await PassesBesideAsync(transaction, claim, cancellationToken).ConfigureAwait(false))
                     toRaise.Add(claim);
@@ -178,8 +179,12 @@ public sealed class SqlFence
 
             if (toRaise.Count > 0 && await FindRefusedAsync(transaction, [.. toRaise], cancellationToken).ConfigureAwait(false) is { } refused)
                 throw refused.Refusal(_table);
-            foreach (var raised in toRaise.Select(claim => DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table)))
-                raised.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: true, IsAutomatic: false));
+            foreach (var claim in claims)
+            {
+                var state = DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table);
+                state.HasGuarded = true;
+                state.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: toRaise.Contains(claim), IsAutomatic: false));
+            }
         }, cancellationToken);
 
     // GuardOwnTransactions may have locked the row in a transaction of the same request, which would wait for this one. It keeps other holders out.

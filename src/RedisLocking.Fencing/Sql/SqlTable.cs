@@ -26,15 +26,17 @@ internal sealed class SqlTable
 
     public string KeyColumn { get; }
 
+    /// <summary>Identifies the table within a database, even if its name is quoted or includes the default schema.</summary>
+    public string Identity => $"{(_name.Schema is "public" or "dbo" ? "" : _name.Schema)}\n{_name.Table}";
+
     public static SqlTable OfFences(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
         new(name, dialect, "resource", "fence table", remedy ?? CreateWith(nameof(SqlFence)));
 
     public static SqlTable OfAnswers(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
         new(name, dialect, "name", "table of answers", remedy ?? CreateWith(nameof(SqlAnswerStore)));
 
-    /// <summary>Identifies the table among all databases, whether its name is quoted or has the usual schema. The connection must be open.</summary>
-    public string PlaceOn(DbConnection connection) =>
-        $"{connection.DataSource}\n{connection.Database}\n{(_name.Schema is "public" or "dbo" ? "" : _name.Schema)}\n{_name.Table}";
+    /// <summary>Identifies the table among all databases. The connection must be open.</summary>
+    public string PlaceOn(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
 
     /// <summary>Puts the name into a statement, also where it stands as a string.</summary>
     public string Fill(string statement) => statement

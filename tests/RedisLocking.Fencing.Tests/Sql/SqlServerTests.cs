@@ -20,7 +20,8 @@ public sealed class SqlServerTests
         var removal = OldRows.Statements(Database, "resource", "guarded_at");
         string[] statements =
         [
-            Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.InTransaction(Database.Answers.Keep),
+            Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.TouchRow,
+            Database.InTransaction(Database.Answers.Keep),
             Database.Alone(Database.Answers.Begin), Database.Alone(Database.Answers.Keep), Database.Alone(Database.FindAnswer), removal.First, removal.Next, removal.Delete,
         ];
 

@@ -23,6 +23,8 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     private const string Passes = "resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id))";
 
+    private const string AdvanceTime = "guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)";
+
     public override string Name => nameof(SqlFenceDialect.MySql);
 
     // Under REPEATABLE READ, the first plain read takes the snapshot for all later ones. The subquery is a plain read, and FOR UPDATE reads the
@@ -32,11 +34,13 @@ internal sealed class MySqlDatabase : SqlDatabase
         {{LockRow}};
         SELECT guarded_at <=> (SELECT guarded_at FROM {table} AS seen WHERE seen.resource = @resource)
         FROM {table} WHERE {{Passes}} FOR UPDATE;
-        UPDATE {table} SET token = @token, lease_id = @lease_id, guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)
+        UPDATE {table} SET token = @token, lease_id = @lease_id, {{AdvanceTime}}
         WHERE {{Passes}}
         """;
 
     public override string ShareRow => $"{FindClaim} LOCK IN SHARE MODE";
+
+    public override string TouchRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {IsClaimed};\n{ShareRow}";
 
     // No error makes a whole transaction fail, and after a rollback each statement would be committed.
     public override string Doom => "ROLLBACK; START TRANSACTION READ ONLY";

@@ -29,6 +29,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string ShareRow => $"{FindClaim} FOR SHARE";
 
+    // SERIALIZABLE tracks reads by page or table, so the update would make transactions of unrelated locks fail each other.
+    public override string TouchRow =>
+        $"UPDATE {{table}} SET guarded_at = now() WHERE {IsClaimed} AND current_setting('transaction_isolation') <> 'serializable';\n{ShareRow}";
+
     // A compatible database may list no sessions at all. Without the second statement, a transaction would get the same list each time.
     public override string DescribeSession =>
         """

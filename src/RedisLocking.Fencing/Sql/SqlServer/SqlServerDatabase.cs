@@ -40,6 +40,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override string ShareRow => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {IsClaimed}";
 
+    public override string TouchRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {IsClaimed};\n{ShareRow}";
+
     public override string FindLaterRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {IsLater}";
 
     public override string? Doom => null;
