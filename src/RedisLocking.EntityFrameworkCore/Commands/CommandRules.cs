@@ -40,9 +40,9 @@ internal static class CommandRules
     private static FenceSteps WithoutTransaction(CommandFacts command) => command.Effect switch
     {
         SqlEffect.Maintenance or SqlEffect.PartialRollback => FenceSteps.None,
-        >= SqlEffect.Standalone => FenceSteps.ClaimAgain,
-        SqlEffect.Read => command.HasWriterBeside ? FenceSteps.LeaveToWriter : FenceSteps.Claim,
-        _ => FenceSteps.Claim | FenceSteps.BeginTransaction
+        >= SqlEffect.Standalone => FenceSteps.RecheckToken,
+        SqlEffect.Read => command.HasWriterBeside ? FenceSteps.LeaveToWriter : FenceSteps.RecordToken,
+        _ => FenceSteps.RecordToken | FenceSteps.BeginTransaction
             | When(command.Source is not (CommandSource.LinqQuery or CommandSource.FromSqlQuery), FenceSteps.LimitIdleTime)
             | When(command.Effect is not SqlEffect.Write, FenceSteps.WatchForCommit),
     };
@@ -52,9 +52,9 @@ internal static class CommandRules
         { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext } => FenceSteps.None,
         { Effect: SqlEffect.PartialRollback } =>
             FenceSteps.ForgetHeld | When(command.Transaction is not TransactionKind.OfContext, FenceSteps.WarnOfUnguardedSql),
-        { Effect: SqlEffect.Read } => command.Transaction is TransactionKind.OfScope ? FenceSteps.Hold : FenceSteps.Claim,
-        { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.Reopen | FenceSteps.Claim,
-        _ => FenceSteps.Reopen | FenceSteps.Hold | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld),
+        { Effect: SqlEffect.Read } => command.Transaction is TransactionKind.OfScope ? FenceSteps.LockRow : FenceSteps.RecordToken,
+        { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.Reopen | FenceSteps.RecordToken,
+        _ => FenceSteps.Reopen | FenceSteps.LockRow | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld),
     };
 
     private static FenceSteps When(bool applies, FenceSteps steps) => applies ? steps : FenceSteps.None;

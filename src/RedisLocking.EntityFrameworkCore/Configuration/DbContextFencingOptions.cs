@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking;
 
@@ -12,6 +14,16 @@ public sealed class DbContextFencingOptions
     /// </summary>
     /// <remarks>A refused write throws <see cref="LockLostException"/>. The lock stays held until the work of its request is committed.</remarks>
     public bool GuardOwnTransactions { get; set; }
+
+    /// <summary>
+    /// Whether the fencing token is recorded as soon as a request acquires its lock, instead of before the context's first command. This also
+    /// protects reads through other contexts and connections to the primary database. Requires <see cref="GuardOwnTransactions"/>. Default: false.
+    /// </summary>
+    /// <remarks>
+    /// Every locked request then writes to the database through the context of its scope, even if its handler doesn't use the database. The
+    /// tenant of the context must be known before the lock is acquired.
+    /// </remarks>
+    public bool RecordTokenOnAcquire { get; set; }
 
     /// <summary>
     /// The database ends a guarded transaction that sends nothing for this long, so that a paused holder does not block the next one. A
@@ -35,6 +47,21 @@ public sealed class DbContextFencingOptions
 
     /// <summary>Whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
     internal bool IsRecommended { get; init; }
+
+    /// <summary>Determines whether the application might guard a transaction. Null if its setup already implies that.</summary>
+    internal GuardUsage? GuardUsage { get; set; }
+
+    internal IReadOnlyCollection<Type> SuppressedContexts { get; private set; } = [];
+
+    /// <summary>Turns off the startup warnings about a context type. Call this if they don't apply to any code that runs under a lock.</summary>
+    /// <typeparam name="TContext">The context that the warning refers to. It can be the fenced context or another one.</typeparam>
+    /// <returns>The same options.</returns>
+    public DbContextFencingOptions SuppressStartupWarnings<TContext>()
+        where TContext : DbContext
+    {
+        SuppressedContexts = [.. SuppressedContexts, typeof(TContext)];
+        return this;
+    }
 
     /// <summary>The idle limit of a transaction under a lease. Null for none.</summary>
     internal static TimeSpan? LimitFor(ILockLease lease, TimeSpan? option)

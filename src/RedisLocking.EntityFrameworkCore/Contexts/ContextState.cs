@@ -65,7 +65,18 @@ internal sealed class ContextState
     /// <summary>Whether the latest command is a LINQ query that contains raw SQL.</summary>
     public bool HasRawSql { get; set; }
 
-    public TrackingHistory History => _history is { IsCurrent: true } ? _history : _history = new(Context, seesCommands: _options is not null);
+    /// <summary>Whether the context tracks how its entities were loaded. That is expensive, and only the reload of a guard needs it.</summary>
+    public bool KeepsHistory => _options is not null && (_options.GuardUsage?.IsPossible ?? true);
+
+    public TrackingHistory History
+    {
+        get
+        {
+            if (_history is not { IsCurrent: true })
+                _history = new TrackingHistory(Context, seesCommands: KeepsHistory);
+            return _history;
+        }
+    }
 
     public static ContextState Of(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
 
@@ -110,6 +121,32 @@ internal sealed class ContextState
         Fence?.NoteUse();
         if (Fence is not null && _outer is { } transaction && transaction.Inner == _connection.CurrentTransaction)
             (RunningRequest.Innermost?.Transactions as ScopeContexts)?.NoteTransaction(this, transaction);
+    }
+
+    /// <summary>Records the tokens of the current locks before their handler runs.</summary>
+    public async Task RecordTokensAsync(CancellationToken cancellationToken)
+    {
+        var fence = Fence!;
+        if (fence.NeedsTheWriter && ScopeContexts.FindWriterBeside(Context) is { } writer)
+        {
+            writer.NoteUse();
+            return;
+        }
+
+        if (_connection.CurrentTransaction is not null)
+            NoteUse();
+
+        fence.Opens.IsExpected = true;
+        await _connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await fence.RecordBeforeHandlerAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            fence.Opens.IsExpected = false;
+            await _connection.CloseAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Releases the leases that were kept for unsaved changes, or leaves that to the transaction that has them now.</summary>

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Transactions;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
@@ -95,10 +94,6 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     {
         var outer = State.Wrap(transaction);
         outer.NoteBegun();
-
-        // A handler may only add entities, and leave the save to the code around it.
-        connection.Context.ChangeTracker.Tracked -= OnTracked;
-        connection.Context.ChangeTracker.Tracked += OnTracked;
         State.NoteUse();
         return outer;
     }
@@ -114,12 +109,6 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         if (FencedHandlers.JoinedBy(connection.Context, transaction.GetDbTransaction()) is { } fenced)
             await fenced.Joined.JoinAsync(State.History, cancellationToken).ConfigureAwait(false);
         return outer;
-    }
-
-    private void OnTracked(object? sender, EntityTrackedEventArgs tracked)
-    {
-        if (!tracked.FromQuery && connection.CurrentTransaction is not null)
-            State.NoteUse();
     }
 
     private SavepointTransaction? Nested(IsolationLevel level)

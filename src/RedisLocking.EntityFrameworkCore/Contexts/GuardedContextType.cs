@@ -23,6 +23,9 @@ internal sealed class GuardedContextType
 
     public Type Type { get; }
 
+    /// <inheritdoc cref="DbContextFencingOptions.RecordTokenOnAcquire"/>
+    public bool RecordsTokenOnAcquire { get; init; }
+
     public bool IsScoped { get; }
 
     /// <summary>Whether a scope builds the options when it creates its context.</summary>

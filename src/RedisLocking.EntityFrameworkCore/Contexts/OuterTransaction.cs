@@ -69,7 +69,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
-        if (!EndWatch() && state.Fence is not { HasRefused: true })
+        if (!EndWatch() && state.Fence is not { WasRejected: true })
             Inner.Rollback();
         Dispose();
     }
@@ -77,7 +77,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override async Task RollbackAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfJoinedToHandler();
-        if (!EndWatch() && state.Fence is not { HasRefused: true })
+        if (!EndWatch() && state.Fence is not { WasRejected: true })
             await Inner.RollbackAsync(cancellationToken).ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }

@@ -15,6 +15,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     private readonly ConcurrentQueue<Type> _created = [];
     private readonly Dictionary<LockName, List<HeldLock>> _ended = [];
     private ImmutableList<(ContextState State, OuterTransaction Transaction)> _used = [];
+    private EarlyTokenRecorder? _recorder;
 
     public override bool IsAnyOpen => Existing().Any(state => state.Latest is { IsOpen: true });
 
@@ -87,6 +88,11 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
                 state.Fence!.WarnOfOpenConnection(request);
         }
     }
+
+    public override Task BeforeHandlerAsync(CancellationToken cancellationToken) =>
+        types.Any(static type => type.RecordsTokenOnAcquire) ? GetRecorder().RecordAsync(cancellationToken) : Task.CompletedTask;
+
+    private EarlyTokenRecorder GetRecorder() => LazyInitializer.EnsureInitialized(ref _recorder, () => new EarlyTokenRecorder(scope, types));
 
     private bool CanAsk(GuardedContextType type) => type.IsSameWheneverCreated || _created.Contains(type.Type);
 

@@ -5,10 +5,10 @@ using RedisLocking;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Answers;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Interceptors;
 using RedisLocking.EntityFrameworkCore.SetUp;
-using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -44,45 +44,30 @@ public static class DbContextFencingServiceCollectionExtensions
         }
 
         configure?.Invoke(options);
-        var registration = new FencingRegistration<TContext>(options);
-        services.AddSingleton(registration);
+        if (options is { RecordTokenOnAcquire: true, GuardOwnTransactions: false })
+            throw new InvalidOperationException($"{nameof(options.RecordTokenOnAcquire)} requires {nameof(options.GuardOwnTransactions)}. Set both.");
+
+        var registration = new FencingRegistration<TContext>(options, services);
+        services.AddSingleton(registration).AddSingleton<FencingRegistration>(registration);
         services.TryAddSingleton(new FencedDatabase());
+        services.TryAddSingleton<StartupChecks>();
         services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
         if (options.GuardOwnTransactions)
         {
-            services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services));
+            options.GuardUsage ??= GuardUsage.InProcess;
+            services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services)
+            {
+                RecordsTokenOnAcquire = options.RecordTokenOnAcquire,
+            });
             services.TryAddScoped<ApplicationTransactions, ScopeContexts>();
             services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.NoteOptions(scope, typeof(TContext)));
-            services.AddHostedService<OwnTransactionsCheck<TContext>>();
+            services.AddHostedService<StartupCheckService>();
         }
 
         // A lock provider registers its store only if there is none, and the last registration wins.
         if (options.StoreAnswers
             && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsStoreOfProvider))
             services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();
-        return options.RemoveOldRows ? services.AddFencingCleanup(RemoveOldRowsAsync<TContext>) : services;
-    }
-
-    private static async Task<long> RemoveOldRowsAsync<TContext>(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
-        where TContext : DbContext
-    {
-        // The contexts of a test often share one connection, which a second thread must not use.
-        var registration = scope.GetRequiredService<FencingRegistration<TContext>>();
-        if (registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsOff(scope))
-            return 0;
-
-        var context = FencingRegistration<TContext>.ContextIn(scope);
-        var tables = LockingTables.Of(context);
-        await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            var connection = context.Database.GetDbConnection();
-            return await tables.Fence.RemoveOldRowsAsync(connection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false)
-                + await tables.AnswersOn(connection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            await context.Database.CloseConnectionAsync().ConfigureAwait(false);
-        }
+        return options.RemoveOldRows ? services.AddFencingCleanup(new OldRowCleanup(registration).RunAsync) : services;
     }
 }

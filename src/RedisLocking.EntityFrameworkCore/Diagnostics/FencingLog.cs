@@ -5,6 +5,9 @@ namespace RedisLocking.EntityFrameworkCore.Diagnostics;
 /// <summary>What fencing logs about a request, in the category of its adapter. The ids are stable, because alerts may use them.</summary>
 internal static partial class FencingLog
 {
+    /// <summary>The category of the events that don't belong to a request.</summary>
+    public const string Category = "RedisLocking.Fencing";
+
     private const string OwnTransactions =
         "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone. That fences only under [Locked], and not under [Idempotent]";
 
@@ -45,8 +48,9 @@ internal static partial class FencingLog
     public static partial void ManagerReplaced(ILogger logger, string manager, string context);
 
     [LoggerMessage(109, LogLevel.Warning,
-        "{Request} commits with {Context} for the second time under one lease. If a later holder comes between two commits, the first stays and "
-        + "the second is refused, so the work is cut in half. Put the writes into one transaction, or add [Fenced]")]
+        "{Request} commits with {Context} for the second time under one lease. If a newer holder acquires the lock between the commits, the first "
+        + "remains and the second is rejected. Put the writes into one transaction, or add [Fenced] if the context is scoped. A second context "
+        + "must join that transaction with SetDbConnection and UseTransaction")]
     public static partial void SecondCommit(ILogger logger, string request, string context);
 
     [LoggerMessage(110, LogLevel.Warning,
@@ -81,24 +85,49 @@ internal static partial class FencingLog
         + "two reads. If they must agree, pass RepeatableRead or Snapshot to BeginTransaction, and read in that one transaction")]
     public static partial void SecondRead(ILogger logger, string request, string context);
 
-    [LoggerMessage(117, LogLevel.Warning,
-        "{Request} sends a command through {Context} while another context reads the rows that a write returns. The fence commits that write only "
-        + "after its last row, so the command does not see it, or waits for it. Call ToListAsync() before the loop")]
-    public static partial void BesideStreamedWrite(ILogger logger, string request, string context);
-
-    [LoggerMessage(118, LogLevel.Warning,
-        "{Request} has failed, because SET TRANSACTION came after the query that the fence sends in GetDbTransaction() of {Context}. Pass the "
-        + "isolation level to BeginTransaction")]
-    public static partial void SettingCameLate(ILogger logger, string request, string context);
-
-    [LoggerMessage(119, LogLevel.Warning,
-        "{Request} got no connection for the claim that {Context} commits outside of its TransactionScope. Enlarge the pool. If other code "
-        + "has used that scope first, the request needs two connections. A query of the context before the scope prevents that")]
-    public static partial void NoConnectionForClaim(ILogger logger, string request, string context);
-
+    // The IDs 117 to 119 are reserved.
     [LoggerMessage(121, LogLevel.Warning,
-        "{Assembly} uses {Opener}, so it may open connections besides that of {Context}. The fence does not cover their SQL. If such SQL runs under "
-        + "a lock, send it through the context's connection and GetDbTransaction(), or guard its transaction with SqlFence. After that check, set the "
-        + "log level of this category to None")]
+        "{Assembly} uses {Opener}, so it might open connections other than that of {Context}. Their SQL isn't fenced. If it reads under a lock, set "
+        + "RecordTokenOnAcquire. If it writes under a lock, use the context's connection and GetDbTransaction(), or guard its transaction with "
+        + "SqlFence. After this review, set the log level of this category to None")]
     public static partial void OtherConnections(ILogger logger, string assembly, string opener, string context);
+
+    [LoggerMessage(122, LogLevel.Warning,
+        "{Request} acquires its lock in a transaction of {Context} that already has a snapshot, so its reads can miss the previous holder's commit. "
+        + "The request then usually fails with a serialization error, but not every such commit can be detected. Acquire the lock before the "
+        + "transaction's first command, or use ReadCommitted. With MySqlConnector, a TransactionScope also needs UseXaTransactions=false")]
+    public static partial void SnapshotBeforeLock(ILogger logger, string request, string context);
+
+    [LoggerMessage(123, LogLevel.Warning,
+        "{Context} isn't fenced, but might use the same database as {FencedContext}. If it writes under a lock, call AddFence for it too, with the "
+        + "same fence table. If it only reads under a lock, set RecordTokenOnAcquire in AddFence. Then, or if it's never used under a lock, call "
+        + "SuppressStartupWarnings<TContext>() for it in the options of AddFence")]
+    public static partial void UnfencedContext(ILogger logger, string context, string fencedContext);
+
+    [LoggerMessage(124, LogLevel.Warning,
+        "{Context} and {FencedContext} have different fence tables in one database, so a read through one doesn't protect a write through the "
+        + "other. Pass the same schema and table to AddLockingTables, or set RecordTokenOnAcquire for both. If no locked handler uses both, call "
+        + "SuppressStartupWarnings<TContext>() for one of them in the options of AddFence")]
+    public static partial void SeparateFenceTables(ILogger logger, string context, string fencedContext);
+
+    [LoggerMessage(125, LogLevel.Warning,
+        "{Context} has a constructor without a DbContextOptions parameter. An instance that is created without the options from the container "
+        + "isn't fenced, even with UseFencing(). Remove that constructor. If no code uses it under a lock, call SuppressStartupWarnings<TContext>() "
+        + "in the options of AddFence")]
+    public static partial void ConstructorWithoutOptions(ILogger logger, string context);
+
+    [LoggerMessage(126, LogLevel.Error,
+        "[Fenced] can't run a handler in one transaction, because {Context} is transient and the handler gets other instances. {Consequence}. "
+        + "Register the context as scoped, or remove [Fenced]")]
+    public static partial void TransientContext(ILogger logger, string context, string consequence);
+
+    [LoggerMessage(127, LogLevel.Warning,
+        "The database of {Context} has no usable fence table, so every save under a lock will fail. {Remedy} If the table is created after "
+        + "startup, call SuppressStartupWarnings<TContext>() in the options of AddFence")]
+    public static partial void MissingFenceTable(ILogger logger, string context, string remedy);
+
+    [LoggerMessage(128, LogLevel.Information,
+        "Old fence rows of {Context} aren't removed, because the context has no database outside of a request. If each tenant has a database, "
+        + "set RemoveOldRows to false and call AddFencingCleanup with a step that cleans each of them")]
+    public static partial void CleanupNeedsRequest(ILogger logger, string context, Exception failure);
 }

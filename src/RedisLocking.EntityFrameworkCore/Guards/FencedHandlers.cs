@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// <summary>Finds the fenced handlers that the current flow runs in, so that its other contexts can be recognized.</summary>
 internal static class FencedHandlers
 {
-    public static bool Any => Find(static _ => true) is not null;
+    public static bool Any => RunningRequest.Find(static request => request.DatabaseState is TransactionWatch { HasHandler: true }) is not null;
 
     /// <summary>The fenced transaction that the context has joined with <c>UseTransaction</c>.</summary>
     public static TransactionWatch? JoinedBy(DbContext? context, DbTransaction? transaction) =>
@@ -28,8 +28,9 @@ internal static class FencedHandlers
         }
         else if (context is not null && Beside(context)?.Context.GetType().Name is { } fenced)
         {
+            var name = context.GetType().Name;
             throw new InvalidOperationException(
-                $"A second {context.GetType().Name} cannot write or begin a transaction inside a handler that is fenced with {fenced}, "
+                $"{(name == fenced ? $"A second {name}" : name)} cannot write or begin a transaction inside a handler that is fenced with {fenced}, "
                 + "because the fence would not cover it. "
                 + $"Use the {fenced} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
         }

@@ -48,7 +48,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
             watch!.Writes.BeforeCommand(source, result.CommandText);
 
         // The history starts at the first command, because entities are loaded before any guard.
-        if (source is not (CommandSource.Migrations or CommandSource.Scaffolding))
+        if (state.KeepsHistory && source is not (CommandSource.Migrations or CommandSource.Scaffolding))
             state.History.NoteCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
     }

@@ -35,6 +35,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             IdleLimit = added.IdleLimit ?? earlier?.Settings.IdleLimit,
             GuardOwnTransactions = added.GuardOwnTransactions || earlier is { Settings.GuardOwnTransactions: true },
             IsRecommended = added.IsRecommended || earlier is { Settings.IsRecommended: true },
+            GuardUsage = earlier is null ? added.GuardUsage : null,
         };
         ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
             new FencingOptionsExtension(settings, isInTest || earlier is { IsInTest: true }));
@@ -51,6 +52,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         services.AddScoped(static scope => scope.GetRequiredService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()!.Settings);
         services.AddSingleton<IInterceptor, FencingInterceptor>();
         services.AddSingleton<IInterceptor, QueryTags>();
+        PendingChangeListener.AddTo(services);
         if (settings.GuardOwnTransactions)
         {
             services.AddScoped<ConnectionOpens>().AddScoped<IConcurrencyDetector>(static scope => scope.GetRequiredService<ConnectionOpens>());

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore;
@@ -11,6 +12,13 @@ namespace RedisLocking.EntityFrameworkCore.Interceptors;
 /// <summary>Tells the <see cref="ContextFence"/> of a context of its commands.</summary>
 internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterceptor
 {
+    public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
+    {
+        if (eventData is { Context: null, Connection.State: ConnectionState.Closed })
+            ConnectionOpens.ExpectWithoutContext(eventData.Connection);
+        return result;
+    }
+
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
         Wait(BeforeAsync(command, eventData, default), result);
 
@@ -63,8 +71,13 @@ internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterc
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => CommandFailedAsync(command, eventData).GetAwaiter().GetResult();
 
-    public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default) =>
-        AfterAsync(command, eventData.Context, hasFailed: true);
+    public async Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        var rejection = FenceOf(eventData.Context)?.FindRejection(command, eventData.Exception);
+        await AfterAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
+        if (rejection is not null)
+            throw rejection;
+    }
 
     public void CommandCanceled(DbCommand command, CommandEndEventData eventData) => CommandCanceledAsync(command, eventData).GetAwaiter().GetResult();
 
@@ -75,7 +88,14 @@ internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterc
     {
         if (eventData.Context is not { } context || ContextState.Of(context) is not { Fence: { } fence } state)
             return;
+        if (!fence.TrySkipCommand(eventData.CommandSource))
+            await FenceCommandAsync(state, command, eventData, cancellationToken).ConfigureAwait(false);
+    }
 
+    private static async Task FenceCommandAsync(ContextState state, DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+    {
+        var context = state.Context;
+        var fence = state.Fence!;
         var (facts, locks) = await fence.DescribeAsync(command, new(eventData.CommandSource, state.HasRawSql), state.IsHandedOut).ConfigureAwait(false);
         var writer = facts.HasLocks && fence.NeedsTheWriter ? ScopeContexts.FindWriterBeside(context) : null;
         var steps = CommandRules.Decide(facts with { HasWriterBeside = writer is not null });
@@ -83,7 +103,7 @@ internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterc
             writer!.NoteUse();
         try
         {
-            await fence.BeforeCommandAsync(command, facts.Effect, steps, locks, cancellationToken).ConfigureAwait(false);
+            await fence.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException refusal) when (eventData.CommandSource == CommandSource.SaveChanges)
         {

@@ -5,7 +5,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.Sql;
 
@@ -31,7 +30,7 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return result;
     }
 
-    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
+    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, to record the tokens with autocommit.
     // EF does not close it again if an earlier user of a pooled context has left it open.
     // The two hooks share no code, because a scope that is bound to its thread must be suppressed and restored on that thread.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
@@ -39,14 +38,13 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
             return result;
 
-        if (IsClaimDue(fence))
+        if (MustRecordBeforeScope(fence))
         {
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-            fence.Opens.IsForClaim = true;
             state.Connection.Open();
             try
             {
-                fence.ClaimEarlyAsync(CancellationToken.None).GetAwaiter().GetResult();
+                fence.RecordBeforeTransactionAsync(CancellationToken.None).GetAwaiter().GetResult();
             }
             finally
             {
@@ -65,14 +63,13 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
             return result;
 
-        if (IsClaimDue(fence))
+        if (MustRecordBeforeScope(fence))
         {
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-            fence.Opens.IsForClaim = true;
             await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
             try
             {
-                await fence.ClaimEarlyAsync(cancellationToken).ConfigureAwait(false);
+                await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -100,16 +97,7 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return Task.CompletedTask;
     }
 
-    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData)
-    {
-        if (FenceOf(eventData.Context)?.Opens is not { } opens)
-            return;
-
-        // No driver has a code for an exhausted pool.
-        if (opens.IsForClaim && eventData.Exception.Message.Contains("pool", StringComparison.Ordinal))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.NoConnectionForClaim, eventData.Context!.GetType().Name);
-        (opens.IsThroughEF, opens.IsForClaim) = (false, false);
-    }
+    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) => FenceOf(eventData.Context)?.Opens.IsThroughEF = false;
 
     public Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -121,8 +109,8 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
     private static ContextState? StateOf(DbContext? context, DbConnection connection) =>
         context is not null && ContextState.Of(context) is { Fence: not null } state && state.Connection.DbConnection == connection ? state : null;
 
-    private static bool IsClaimDue(ContextFence fence) =>
-        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanClaimBefore(scope);
+    private static bool MustRecordBeforeScope(ContextFence fence) =>
+        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanRecordBefore(scope);
 
     private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {
@@ -130,19 +118,19 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         try
         {
             fence.NoteOpened();
-            opens.IsOfApplication = !opens.IsForEF;
-            if (opens.IsForEF || RunningRequest.Innermost is null)
+            opens.OnOpened(state.Connection.DbConnection);
+            if (!opens.IsOfApplication || RunningRequest.Innermost is null)
                 return;
 
             state.NoteUse();
             if (fence.NeedsTheWriter && ScopeContexts.FindWriterBeside(state.Context) is { } writer)
                 writer.NoteUse();
             else
-                await fence.ClaimForApplicationAsync(cancellationToken).ConfigureAwait(false);
+                await fence.RecordForApplicationAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            (opens.IsThroughEF, opens.IsForClaim) = (false, false);
+            opens.IsThroughEF = false;
         }
     }
 

@@ -53,6 +53,25 @@ internal sealed class OwnTransactionInterceptor : FenceInterceptor, IDbTransacti
     public ValueTask<int> SavedChangesAsync(SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default) =>
         ThenAsync(ContextState.Find(eventData.Context)?.AfterSaveAsync(), result);
 
+    public void SaveChangesFailed(DbContextErrorEventData eventData) => ContextState.Find(eventData.Context)?.Fence?.OnSaveFailed();
+
+    public Task SaveChangesFailedAsync(DbContextErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        SaveChangesFailed(eventData);
+        return Task.CompletedTask;
+    }
+
+    // EF Core reports a concurrency conflict only here.
+    public InterceptionResult ThrowingConcurrencyException(ConcurrencyExceptionEventData eventData, InterceptionResult result)
+    {
+        SaveChangesFailed(eventData);
+        return result;
+    }
+
+    public ValueTask<InterceptionResult> ThrowingConcurrencyExceptionAsync(
+        ConcurrencyExceptionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
+        new(ThrowingConcurrencyException(eventData, result));
+
     private static async Task BeforeBeginAsync(ContextFence? fence, CancellationToken cancellationToken)
     {
         if (fence is null)
@@ -60,7 +79,7 @@ internal sealed class OwnTransactionInterceptor : FenceInterceptor, IDbTransacti
 
         fence.Opens.IsExpected = false;
         await fence.EndFinishedCommandAsync().ConfigureAwait(false);
-        await fence.ClaimEarlyAsync(cancellationToken).ConfigureAwait(false);
+        await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
         fence.NoteBegin();
     }
 

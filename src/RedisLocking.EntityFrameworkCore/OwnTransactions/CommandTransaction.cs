@@ -19,6 +19,9 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     /// <summary>Whether the command is raw SQL, which may have ended the transaction.</summary>
     public bool IsRaw { get; set; }
 
+    /// <summary>The exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
+    public LockLostException? WriteRejection { get; set; }
+
     /// <summary>
     /// Returns null if no transaction can begin. The application may have begun one on the connection without telling EF, which Npgsql allows.
     /// SQL Server refuses while another command of the connection is being read.
@@ -55,7 +58,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         Guarded.End();
         try
         {
-            if (Guarded.Refusal is null && LocalTransaction.Find(local) is not null)
+            if (Guarded.Rejection is null && LocalTransaction.Find(local) is not null)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
             Guarded.HasCommitted = !hasFailed;
         }

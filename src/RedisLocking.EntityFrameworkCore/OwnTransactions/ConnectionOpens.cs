@@ -1,3 +1,5 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -8,6 +10,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed class ConnectionOpens(IServiceProvider services, IDbContextOptions options) : IConcurrencyDetector
 {
     private static readonly Type DetectorOfEF = FindDetectorOfEF();
+    private static readonly ConditionalWeakTable<DbConnection, object?> ExpectedWithoutContext = [];
 
     private readonly IConcurrencyDetector _detector = (IConcurrencyDetector)ActivatorUtilities.CreateInstance(services, DetectorOfEF);
     private readonly bool _seesOperations = options.FindExtension<CoreOptionsExtension>()?.ThreadSafetyChecksEnabled ?? true;
@@ -19,13 +22,20 @@ internal sealed class ConnectionOpens(IServiceProvider services, IDbContextOptio
     /// <summary>Whether EF is opening the connection, for itself or for <c>OpenConnection</c>.</summary>
     public bool IsThroughEF { get; set; }
 
-    /// <summary>Whether the fence is opening the connection, for a claim outside of a <c>TransactionScope</c>.</summary>
-    public bool IsForClaim { get; set; }
-
     /// <summary>Whether the application has opened the connection, and it is still open.</summary>
     public bool IsOfApplication { get; set; }
 
-    public bool IsForEF => IsThroughEF && (IsExpected || _operations > 0 || !_seesOperations);
+    private bool IsForEF => IsThroughEF && (IsExpected || _operations > 0 || !_seesOperations);
+
+    /// <summary>Marks the next open of a connection as EF Core's. A HiLo value generator creates its command without a reference to the context.</summary>
+    public static void ExpectWithoutContext(DbConnection connection) => ExpectedWithoutContext.AddOrUpdate(connection, null);
+
+    /// <summary>Call this when the connection has opened.</summary>
+    public void OnOpened(DbConnection connection)
+    {
+        var wasExpected = ExpectedWithoutContext.Remove(connection);
+        IsOfApplication = !IsForEF && !wasExpected;
+    }
 
     public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()
     {

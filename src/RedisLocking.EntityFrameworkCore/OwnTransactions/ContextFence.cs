@@ -4,52 +4,78 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>
-/// Fences what one context does under the locks of its flow, in the transactions that the application has. It claims each lock before the first
-/// command, and holds its row when a transaction commits. If that commit may not pass through EF, it holds the row before the first write.
-/// </summary>
+/// <summary>Fences what one context does under the locks of the current async flow, in application-managed transactions.</summary>
+/// <remarks>
+/// The fence has two steps:
+/// <list type="number">
+/// <item>Before the first command under a lock, it records the fencing token in the fence row. From then on, no previous holder can commit.</item>
+/// <item>
+/// Before a commit, it checks that the row still has that token, and locks the row. If the row has a newer token, the commit is rejected.
+/// If the commit might bypass EF Core, this step precedes the first write.
+/// </item>
+/// </list>
+/// A commit of a previous holder therefore either precedes the first read of this holder, or is rejected.
+/// </remarks>
 /// <param name="connection">The connection of the context.</param>
-/// <param name="idleLimit">The option of that name.</param>
-/// <param name="opens">Knows who opens the connection.</param>
-/// <param name="interceptors">Those of the application. They can send SQL that EF does not show.</param>
+/// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
+/// <param name="opens">Tracks whether EF Core or the application opens the connection.</param>
+/// <param name="interceptors">The application's interceptors, which can send SQL that bypasses EF Core.</param>
 internal sealed partial class ContextFence(IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpens opens, IInterceptor[] interceptors)
 {
-    private readonly LockClaims _claims = new(connection, idleLimit);
+    private readonly FenceChecker _checker = new(connection, idleLimit, new FenceWarnings(connection.Context))
+    {
+        HasInterceptors = Array.Exists(interceptors, static interceptor => interceptor is IDbCommandInterceptor or IDbTransactionInterceptor),
+    };
+
     private readonly TrackedUnderLocks _tracked = new(connection.Context);
-    private readonly LimitWarnings _warnings = new(connection.Context.GetType().Name);
     private GuardedTransaction? _transaction;
     private bool _hasSessionChanged;
 
     public ConnectionOpens Opens => opens;
 
     /// <summary>Whether the fence has rolled the transaction back.</summary>
-    public bool HasRefused => _transaction?.Refusal is not null;
+    public bool WasRejected => _transaction?.Rejection is not null;
 
-    /// <summary>Whether a claim is due that would wait for any transaction that writes.</summary>
-    public bool NeedsTheWriter => Unclaimed().Count > 0 && _claims.Rows.Provider.HasOneWriter;
+    /// <summary>Whether a token must be recorded in a database where that would wait for any transaction that writes.</summary>
+    public bool NeedsTheWriter => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
 
     private DbContext Context => connection.Context;
 
-    /// <summary>
-    /// Whether a <c>TransactionScope</c> was begun under locks that no context has claimed yet. Then the claims can precede it. Later, the scope
-    /// may have the last connection of the pool.
-    /// </summary>
-    public bool CanClaimBefore(System.Transactions.Transaction scope) =>
-        !scope.Equals(_transaction?.Identity) && Unclaimed() is [_, ..]
-        && HeldLock.OfFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRaised);
+    private FenceWarnings Warnings => _checker.Warnings;
 
-    /// <summary>Claims the locks before a transaction begins, whose rollback would undo a claim. The next command reports a refusal.</summary>
-    public async Task ClaimEarlyAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Whether a <c>TransactionScope</c> was begun under locks whose tokens aren't recorded yet, so that they can be recorded outside of it.
+    /// Later, the scope might have the last connection of the pool.
+    /// </summary>
+    public bool CanRecordBefore(System.Transactions.Transaction scope) =>
+        !scope.Equals(_transaction?.Identity) && FindUnrecorded() is [_, ..]
+        && HeldLock.OfFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRecorded);
+
+    /// <summary>Records the tokens as the first query of a handler would. The connection must be open.</summary>
+    /// <exception cref="LockLostException">A newer holder has recorded its token.</exception>
+    public async Task RecordBeforeHandlerAsync(CancellationToken cancellationToken)
+    {
+        var locks = FindUnrecorded();
+        var transaction = Current();
+        if (transaction is not null)
+            DependOn(transaction, locks);
+
+        // From now on, the handler can read through connections that the fence doesn't see.
+        locks.ForEach(held => held.HasRead = true);
+        await _checker.CheckAsync(locks, RowCheck.Record(transaction, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Records the tokens before a transaction begins, because its rollback would undo that. The next command reports a rejection.</summary>
+    public async Task RecordBeforeTransactionAsync(CancellationToken cancellationToken)
     {
         try
         {
-            if (connection.DbConnection.State == ConnectionState.Open && Unclaimed() is [_, ..] locks && Current() is null)
-                await _claims.ClaimAsync(locks, transaction: null, SqlEffect.Read, cancellationToken).ConfigureAwait(false);
+            if (connection.DbConnection.State == ConnectionState.Open && FindUnrecorded() is [_, ..] locks && Current() is null)
+                await _checker.CheckAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException)
         {
@@ -60,18 +86,25 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// <summary>A new session has lost the settings of the last one, and an interceptor may have chosen a tenant for it.</summary>
     public void NoteOpened()
     {
-        if (_hasSessionChanged || interceptors.OfType<IDbConnectionInterceptor>().Any())
-            _claims.Forget();
-        (_hasSessionChanged, _claims.WasHandedOut) = (false, false);
+        if (_hasSessionChanged || Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor))
+            _checker.Known.Clear();
+        _hasSessionChanged = false;
+        _checker.WasHandedOut = false;
     }
 
-    /// <summary>Claims the locks for the SQL that the application sends on the connection that it has opened.</summary>
-    /// <exception cref="LockLostException">A later holder has claimed a lock, and the application has opened the connection without EF.</exception>
-    public async Task ClaimForApplicationAsync(CancellationToken cancellationToken)
+    /// <summary>Records the tokens for the SQL that the application sends on the connection that it has opened.</summary>
+    /// <exception cref="LockLostException">A newer holder has recorded its token, and the application has opened the connection without EF Core.</exception>
+    public async Task RecordForApplicationAsync(CancellationToken cancellationToken)
     {
         // The driver may not have joined a scope yet.
-        if (ApplicationTransactions.Ambient is null && Unclaimed() is [_, ..] locks)
-            await (Opens.IsThroughEF ? ClaimEarlyAsync(cancellationToken) : _claims.ClaimInEventAsync(locks)).ConfigureAwait(false);
+        if (ApplicationTransactions.Ambient is null && FindUnrecorded() is [_, ..] locks)
+        {
+            var inDriverEvent = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
+            if (Opens.IsThroughEF)
+                await RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
+            else
+                await _checker.CheckAsync(locks, inDriverEvent, CancellationToken.None).ConfigureAwait(false);
+        }
 
         NoteHandedOut(HeldLock.OfFlow());
     }
@@ -79,15 +112,15 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// <summary>Call it while the application has the connection open. Only then is it known that no migration has opened it.</summary>
     public void WarnOfOpenConnection(RunningRequest? request)
     {
-        if (Opens.IsOfApplication && request is not null && HeldLock.Of(request).Any() && !request.IsFenced)
-            request.WarnOnce(FencingLog.ConnectionOpened, Context.GetType().Name);
+        if (Opens.IsOfApplication && request is not null)
+            Warnings.OnConnectionOpenedByApplication(request);
     }
 
     /// <summary>An interceptor may choose a tenant for the transaction that is about to begin.</summary>
     public void NoteBegin()
     {
         if (interceptors.OfType<IDbTransactionInterceptor>().Any())
-            _claims.Forget();
+            _checker.Known.Clear();
     }
 
     /// <summary>Call it when the context has got a transaction, so that requests which start inside it find it.</summary>
@@ -97,7 +130,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     public void NoteUse()
     {
         if (connection.CurrentTransaction is not null)
-            Current()!.Locks.UnionWith(HeldLock.OfFlow());
+            DependOn(Current()!, HeldLock.OfFlow());
     }
 
     /// <summary>Call it when a request starts inside the open transaction.</summary>
@@ -107,6 +140,8 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         {
             held.IsNeededLater = true;
             _transaction?.Inside.Enqueue(held);
+            if (_transaction is { HasSnapshot: true } && held.Request == request)
+                Warnings.OnSnapshotBeforeLock(held);
         }
     }
 
@@ -117,7 +152,6 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     public bool NoteEnd(RunningRequest request, bool isOfScope, bool hasTransaction)
     {
         WarnOfOpenConnection(request);
-        _warnings.CheckEnd(request);
         List<HeldLock> locks = [.. HeldLock.Of(request)];
         var hasUnsaved = isOfScope && locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
         if (hasUnsaved || hasTransaction || _transaction is { Local: null, IsOpen: true })
@@ -133,22 +167,34 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         return false;
     }
 
-    public void NoteSaved() => _tracked.ForgetSaved();
+    /// <inheritdoc cref="TrackedUnderLocks.OnAttached"/>
+    public void OnAttached(object entity) => _tracked.OnAttached(entity);
+
+    public void NoteSaved()
+    {
+        _hiddenOfSave = null;
+        _tracked.ForgetSaved();
+    }
+
+    /// <summary>Some errors of a save occur only while its results are read, after the command seemed to succeed.</summary>
+    public void OnSaveFailed() => _hiddenOfSave?.HasFailedSave = true;
 
     /// <summary>Call it when the application takes the driver's transaction. It may read, write and commit with it, which EF does not see.</summary>
     public async Task BeforeHandOutAsync()
     {
-        if (Current() is not { Refusal: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
+        if (Current() is not { Rejection: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
             return;
 
         // The application may ask again while it reads, when no statement can be sent.
         transaction.Effect = SqlEffect.RawWrite;
-        await _claims.HoldInCallAsync(transaction.Locks.Where(held => !transaction.Holds(held)), transaction).ConfigureAwait(false);
+        var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
+        await _checker.CheckAsync(transaction.Locks.Where(held => !transaction.Holds(held)), check, CancellationToken.None).ConfigureAwait(false);
         NoteHandedOut(transaction.Locks);
-        _warnings.NoteHandedOut();
+        foreach (var held in transaction.Locks)
+            held.HasWritten = true;
     }
 
-    /// <param name="isHandedOut">Whether the application has the driver's transaction, with which it can have undone the claims.</param>
+    /// <param name="isHandedOut">Whether the application has the driver's transaction, with which it might have released the row locks.</param>
     /// <param name="cancellationToken">The token of the commit.</param>
     public async Task BeforeCommitAsync(bool isHandedOut, CancellationToken cancellationToken)
     {
@@ -156,20 +202,20 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             return;
 
         if (isHandedOut)
-            _claims.Forget();
-        await _claims.HoldAsync(transaction.Locks, transaction, transaction.Effect, isCommitNext: true, cancellationToken).ConfigureAwait(false);
+            _checker.Known.Clear();
+        await _checker.CheckAsync(transaction.Locks, CreateCommitCheck(transaction, transaction.Effect), cancellationToken).ConfigureAwait(false);
         if (transaction.Effect.Writes())
-            _warnings.CheckWrite(transaction.Locks);
+            Warnings.OnWriteChecked(transaction.Locks);
     }
 
-    /// <summary>Holds the rows again, because the rollback gives up those that were taken after the savepoint.</summary>
+    /// <summary>Locks the rows again, because the rollback releases the row locks that were acquired after the savepoint.</summary>
     public Task AfterRollbackToSavepointAsync()
     {
-        if (Current() is not { Refusal: null } transaction || transaction.ForgetHeld() is not [_, ..] held)
+        if (Current() is not { Rejection: null } transaction || transaction.ForgetHeld() is not [_, ..] held)
             return Task.CompletedTask;
 
-        _claims.Forget();
-        return _claims.HoldAsync(held, transaction, SqlEffect.Standalone, isCommitNext: false, CancellationToken.None);
+        _checker.Known.Clear();
+        return _checker.CheckAsync(held, RowCheck.Lock(transaction, SqlEffect.Standalone), CancellationToken.None);
     }
 
     /// <summary>Call it when a transaction of EF has ended or failed, while its connection is open.</summary>
@@ -182,9 +228,26 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     public void Reset()
     {
         _transaction?.End();
-        (_transaction, _ofCommand, opens.IsExpected) = (null, null, false);
-        _claims.Forget();
+        _transaction = null;
+        _hidden = null;
+        _hiddenOfSave = null;
+        opens.IsExpected = false;
+        _checker.Known.Clear();
         _tracked.Clear();
+    }
+
+    private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)
+    {
+        var hasOtherTransaction = transaction.Locks.Any(held => held.HasOpenTransactionOtherThan(transaction) || _checker.Rows.IsLockedByOther(held));
+        return RowCheck.BeforeCommit(transaction, effect, hasOtherTransaction);
+    }
+
+    private void DependOn(GuardedTransaction transaction, List<HeldLock> locks)
+    {
+        // The lock of a completed request is still held for its unsaved changes, and can be older than the snapshot.
+        if (transaction.HasSnapshot && locks.Find(held => !held.Request.HasEnded && !transaction.Locks.Contains(held)) is { } newer)
+            Warnings.OnSnapshotBeforeLock(newer);
+        transaction.DependOn(locks);
     }
 
     private GuardedTransaction? Current()
@@ -201,25 +264,25 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
 
     private System.Transactions.Transaction? EnlistedScope() =>
         connection is ITransactionEnlistmentManager enlistment && (ApplicationTransactions.Ambient is not null || enlistment.EnlistedTransaction is not null)
-        && _claims.Rows.Provider.JoinsScopes
+        && _checker.Rows.Provider.JoinsScopes
             ? enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction
             : null;
 
-    private List<HeldLock> Unclaimed() => HeldLock.OfFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
-        ? locks.FindAll(held => !_claims.IsClaimed(held, transaction: null))
+    private List<HeldLock> FindUnrecorded() => HeldLock.OfFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
+        ? locks.FindAll(held => _checker.Known.GetState(held, transaction: null) == RowState.Unknown)
         : [];
 
     private void NoteHandedOut(IEnumerable<HeldLock> locks)
     {
         foreach (var held in locks)
             held.HasRead = true;
-        _claims.WasHandedOut = true;
+        _checker.WasHandedOut = true;
         ForgetPlace();
     }
 
     private void ForgetPlace()
     {
         _hasSessionChanged = true;
-        _claims.Forget();
+        _checker.Known.Clear();
     }
 }

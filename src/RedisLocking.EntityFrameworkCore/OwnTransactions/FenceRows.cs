@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
@@ -7,12 +8,12 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>The statements on the fence table, for the open connection of a context.</summary>
-/// <remarks>
-/// A holder claims its row before it reads, and a transaction holds that row when it commits. So each commit of an earlier holder either comes
-/// before the claim, and the new holder reads it, or finds the claim and is refused.
-/// </remarks>
 internal sealed class FenceRows(IRelationalConnection connection)
 {
+    public const string ReadOnlyTransaction = "25006";
+
+    private const int MaxRecordAttempts = 3;
+
     private readonly LockingTables _tables = LockingTables.Of(connection.Context);
 
     public DatabaseProvider Provider => _tables.Provider;
@@ -25,10 +26,10 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     /// <summary>Whether nothing can be committed anyway: on a replica, in a read-only transaction, or in one that has failed.</summary>
     public static bool CannotWrite(DbException failure) =>
-        failure.SqlState is "25006" or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
+        failure.SqlState is ReadOnlyTransaction or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
         || failure.Message.Contains("readonly database", StringComparison.Ordinal);
 
-    public bool LacksTable(InvalidOperationException failure) => failure.InnerException is DbException cause && Database.IsOtherTable(cause);
+    public bool LacksTable(InvalidOperationException failure) => _tables.IsMissingTable(failure);
 
     /// <summary>Whether a statement of the application has committed, as a change of the schema does on MySQL.</summary>
     public bool HasEndedUnnoticed(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
@@ -39,17 +40,20 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public HeldLock Latest(HeldLock held) => held.HasSuccessor && ClaimOf(held).Successor is { } successor ? Latest(HeldLock.Of(successor)) : held;
 
     /// <summary>
-    /// Whether another transaction of the lease has raised the row. That transaction blocks the next holder. A check of the row on
+    /// Whether another transaction of the lease has written the row. That transaction blocks the next holder. A check of the row on
     /// this connection would wait for it too, and so deadlock the request.
     /// </summary>
-    public bool IsHeldBeside(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
+    public bool IsWrittenByOther(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
 
-    /// <summary>Returns the locks for which the server confirms <see cref="IsHeldBeside"/>.</summary>
+    /// <summary>Whether a transaction of the lease on another connection has locked the row in any mode.</summary>
+    public bool IsLockedByOther(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any();
+
+    /// <summary>Returns the locks for which the server confirms <see cref="IsWrittenByOther"/>.</summary>
     /// <exception cref="LockLostException">The server has ended the other transaction.</exception>
-    public async Task<List<HeldLock>> FindHeldBesideAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    public async Task<List<HeldLock>> FindWrittenByOtherAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         List<HeldLock> found = [];
-        foreach (var held in locks.Where(IsHeldBeside))
+        foreach (var held in locks.Where(IsWrittenByOther))
         {
             var holders = await ClaimOf(held).ConfirmHoldersBesideAsync(session, Table, held.Claim.Name, cancellationToken).ConfigureAwait(false);
             if (holders.Exists(holder => holder.IsExclusive))
@@ -59,29 +63,43 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return found;
     }
 
+    /// <summary>Whether the first read of the transaction fixes what its later reads see.</summary>
+    public bool UsesSnapshots(GuardedTransaction transaction)
+    {
+        if (!transaction.IsOpen)
+            return false;
+
+        var hasDefaultLevel = transaction.Local is null && IgnoresLevelOfScope();
+        return Provider.SnapshotLevels.Contains(hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel);
+    }
+
     public SqlEffect EffectOf(string sql) => RawSql.EffectOf(sql, Database);
 
-    public LockLostException Refusal(HeldLock held) => held.Claim.Refusal(Table);
+    public LockLostException CreateRejection(HeldLock held) => held.Claim.Refusal(Table);
 
-    /// <summary>Whether a later lease has claimed the lock. It waits for no transaction.</summary>
-    public async Task<bool> IsOvertakenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
+    /// <summary>Whether the row has a newer token. The query waits for no transaction.</summary>
+    public async Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
         (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
 
-    /// <summary>Returns the locks whose rows lack the claim.</summary>
-    /// <param name="session">The transaction, or the connection.</param>
-    /// <param name="locks">The locks.</param>
-    /// <param name="holds">Whether the next holder must wait for the transaction. Otherwise this waits for no transaction that shares a row.</param>
-    /// <param name="cancellationToken">Cancels the wait for a row.</param>
-    public Task<List<HeldLock>> FindUnclaimedAsync(SqlSession session, List<HeldLock> locks, bool holds, CancellationToken cancellationToken) =>
-        FindMissingAsync(session, holds ? Database.ShareRow : SqlDatabase.FindClaim, locks, cancellationToken);
+    /// <summary>Brings the rows that have their lease into a state, and returns the locks of the other rows.</summary>
+    public Task<List<HeldLock>> FindMismatchedAsync(SqlSession session, List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
+    {
+        var statements = state switch
+        {
+            RowState.Updated => Database.TouchRow,
+            RowState.Locked => Database.ShareRow,
+            _ => SqlDatabase.FindClaim,
+        };
+        return FindMissingAsync(session, statements, locks, cancellationToken);
+    }
 
-    /// <summary>Raises the rows, which a transaction holds from then on. Returns the first lock that a later holder has claimed, or null.</summary>
-    public async Task<HeldLock?> RaiseAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    /// <summary>Records the tokens, which locks the rows in a transaction. Returns the first lock whose row has a newer token, or null.</summary>
+    public async Task<HeldLock?> RecordAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         foreach (var held in locks)
             await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
         if (session is not FencedTransaction transaction)
-            return (await FindMissingAsync(session, Database.Alone(Database.Guard), locks, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+            return await RecordWithAutocommitAsync(session, locks, cancellationToken).ConfigureAwait(false);
 
         var refused = await _tables.Fence.FindRefusedAsync(transaction, [.. locks.Select(held => held.Claim)], cancellationToken).ConfigureAwait(false);
         return locks.Find(held => held.Claim == refused);
@@ -117,12 +135,42 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     public Task DoomAsync(FencedTransaction session) => session.DoomAsync(Table.Dialect);
 
+    public Task MakeReadOnlyAsync(SqlSession session, CancellationToken cancellationToken) =>
+        session.ExecuteAsync(Provider.MakeReadOnly!, [], cancellationToken);
+
+    // By default, MySqlConnector joins a TransactionScope with an XA transaction, which has the server's isolation level.
+    private bool IgnoresLevelOfScope()
+    {
+        if (Connection.GetType().Namespace != "MySqlConnector")
+            return false;
+
+        var settings = new DbConnectionStringBuilder { ConnectionString = Connection.ConnectionString };
+        var isSet = settings.TryGetValue("UseXaTransactions", out var usesXa) || settings.TryGetValue("Use XA Transactions", out usesXa);
+        return !isSet || !"false".Equals(usesXa as string, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private async Task<HeldLock?> RecordWithAutocommitAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var superseded = await FindMissingAsync(session, Database.Alone(Database.Guard), locks, cancellationToken).ConfigureAwait(false);
+                return superseded.FirstOrDefault();
+            }
+            catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))
+            {
+                // MySQL reports a deadlock if the previous holder updates a row on which it has a shared lock while this statement waits for it.
+            }
+        }
+    }
+
     // A lease that has never read cannot have seen stale data.
     private async Task SucceedEndedAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
     {
         foreach (var ended in held.Earlier.Where(ended => Latest(ended) == ended))
         {
-            if (!ended.WasRaised || await FindMissingAsync(session, Database.ShareLaterRow, [ended], cancellationToken).ConfigureAwait(false) is [_])
+            if (!ended.WasRecorded || await FindMissingAsync(session, Database.ShareLaterRow, [ended], cancellationToken).ConfigureAwait(false) is [_])
                 ClaimOf(ended).Successor = held.Lease;
         }
     }

@@ -4,6 +4,7 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
+using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
@@ -25,13 +26,16 @@ internal sealed class GuardedTransaction(object identity)
     public ConcurrentQueue<HeldLock> Inside { get; } = new();
 
     /// <summary>The reason why the transaction can commit nothing.</summary>
-    public LockLostException? Refusal { get; set; }
+    public LockLostException? Rejection { get; set; }
 
     /// <summary>Whether it is the transaction of a single command, which EF does not know.</summary>
     public bool IsHidden { get; init; }
 
-    /// <summary>Whether it is hidden, and stays open while the application reads the rows that its write returns.</summary>
-    public bool IsStreamed { get; set; }
+    /// <summary>Whether it has sent a command at an isolation level where that fixes what all later reads see.</summary>
+    public bool HasSnapshot { get; set; }
+
+    /// <summary>Whether it's the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
+    public bool HasFailedSave { get; set; }
 
     /// <summary>Whether the database has said that the transaction can use the fence table.</summary>
     public bool IsUsable { get; set; }
@@ -51,10 +55,17 @@ internal sealed class GuardedTransaction(object identity)
     public bool IsOpen =>
         Local is null ? ScopeTransaction.StatusOf((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
 
-    /// <summary>Ask only while it is open. SqlClient would otherwise let the next rollback throw.</summary>
-    public bool HasSnapshot => Local is null
-        ? ((Transaction)identity).IsolationLevel is IsolationLevel.RepeatableRead or IsolationLevel.Serializable or IsolationLevel.Snapshot
-        : Local.IsolationLevel >= System.Data.IsolationLevel.RepeatableRead;
+    /// <summary>Read this only while the transaction is open. Otherwise, SqlClient throws on the next rollback.</summary>
+    public IsolationLevel IsolationLevel => Local?.IsolationLevel ?? ((Transaction)identity).IsolationLevel switch
+    {
+        System.Transactions.IsolationLevel.RepeatableRead => IsolationLevel.RepeatableRead,
+        System.Transactions.IsolationLevel.Serializable => IsolationLevel.Serializable,
+        System.Transactions.IsolationLevel.Snapshot => IsolationLevel.Snapshot,
+        _ => IsolationLevel.ReadCommitted,
+    };
+
+    /// <inheritdoc cref="IsolationLevel"/>
+    public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
 
     public static GuardedTransaction Of(object identity)
     {
@@ -64,10 +75,23 @@ internal sealed class GuardedTransaction(object identity)
         return transaction;
     }
 
+    /// <summary>Makes the commit depend on the locks.</summary>
+    public void DependOn(IEnumerable<HeldLock> locks)
+    {
+        foreach (var held in locks)
+        {
+            if (Locks.Add(held))
+                held.AddTransaction(this);
+        }
+    }
+
+    /// <summary>Whether both objects represent one database transaction, which multiple contexts can share.</summary>
+    public bool IsSameAs(GuardedTransaction other) => Local is null ? identity.Equals(other.Identity) : Local == other.Local;
+
     /// <summary>Adds the locks under which another context has read, and returns whether the commit depends on any lock.</summary>
     public bool CollectLocks()
     {
-        Locks.UnionWith(Inside.Where(held => held.WasRaised));
+        DependOn(Inside.Where(held => held.WasRecorded));
         return Locks.Count > 0;
     }
 
@@ -77,7 +101,7 @@ internal sealed class GuardedTransaction(object identity)
             return _held.Contains(held);
     }
 
-    /// <summary>Whether it has also raised the row for a later lease of the same lock. No other holder can have come between the two.</summary>
+    /// <summary>Whether it has also recorded the token of a later lease of the same lock. No other holder can have come between the two.</summary>
     public bool HasReplaced(HeldLock held)
     {
         lock (_held)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using RedisLocking.Core.Attributes.Transactions;
@@ -12,6 +13,7 @@ internal sealed class HeldLock
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> OfLease = [];
 
     private readonly DateTimeOffset _since;
+    private ImmutableList<GuardedTransaction> _transactions = [];
 
     private HeldLock(ILockLease lease, RunningRequest request)
     {
@@ -26,8 +28,8 @@ internal sealed class HeldLock
 
     public FenceClaim Claim { get; }
 
-    /// <summary>Whether a context has raised the row of the lock in any database.</summary>
-    public bool WasRaised => DatabaseClaim.AllOf(Lease).Any(static claim => claim.IsRaised);
+    /// <summary>Whether a context has recorded the token in any database.</summary>
+    public bool WasRecorded => DatabaseClaim.AllOf(Lease).Any(static claim => claim.IsRecorded);
 
     public bool HasSuccessor => DatabaseClaim.AllOf(Lease).Any(static claim => claim.Successor is not null);
 
@@ -45,11 +47,17 @@ internal sealed class HeldLock
 
     public bool HasRead { get; set; }
 
-    /// <summary>Whether it has read while an earlier holder could still commit.</summary>
-    public bool HasReadUnclaimed { get; set; }
+    /// <summary>Whether a write has passed its check, or the application has obtained a transaction in which it can write without EF Core.</summary>
+    public bool HasWritten { get; set; }
 
-    /// <summary>The latest transaction that has raised the row. Its rollback takes the claim back.</summary>
-    public GuardedTransaction? RaisedIn { get; set; }
+    /// <summary>Whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
+    public bool MayHaveCommitted => HasWritten || DatabaseClaim.AllOf(Lease).Any(static claim => claim.HasGuarded);
+
+    /// <summary>Whether it has read while an earlier holder could still commit.</summary>
+    public bool HasUnprotectedRead { get; set; }
+
+    /// <summary>The latest transaction that has recorded the token. Its rollback undoes that.</summary>
+    public GuardedTransaction? RecordedIn { get; set; }
 
     /// <summary>The latest transaction that has written.</summary>
     public GuardedTransaction? WrittenIn { get; set; }
@@ -66,4 +74,9 @@ internal sealed class HeldLock
 
     /// <summary>The locks of all requests that the current flow runs under.</summary>
     public static List<HeldLock> OfFlow() => [.. RunningRequest.OfFlow().SelectMany(Of)];
+
+    public void AddTransaction(GuardedTransaction transaction) =>
+        ImmutableInterlocked.Update(ref _transactions, static (all, added) => all.RemoveAll(other => !other.IsOpen).Add(added), transaction);
+
+    public bool HasOpenTransactionOtherThan(GuardedTransaction transaction) => _transactions.Exists(other => !other.IsSameAs(transaction) && other.IsOpen);
 }

@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -11,9 +10,12 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed class TrackedUnderLocks(DbContext context)
 {
     private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
-    private HashSet<object> _loadedBefore = [];
+    private HashSet<object>? _loadedBefore;
+    private HashSet<object>? _attachedAfterRead;
     private bool _hasReadWithoutLock;
     private Outlived? _outlived;
+
+    public bool HasUnsaved => _unsaved.Count > 0;
 
     /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
@@ -36,23 +38,43 @@ internal sealed class TrackedUnderLocks(DbContext context)
     public void Clear()
     {
         _unsaved.Clear();
-        (_loadedBefore, _hasReadWithoutLock, _outlived) = ([], false, null);
+        _loadedBefore = null;
+        _attachedAfterRead = null;
+        _hasReadWithoutLock = false;
+        _outlived = null;
     }
 
-    /// <summary>Call it before each command.</summary>
-    public void NoteCommand(List<HeldLock> locks, CommandSource source)
+    /// <summary>Call this before each command. If it saves changes that a completed request has left without a lock, returns that request.</summary>
+    public RunningRequest? NoteCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        // The saves of a later request are its own, but not those of the code around the one that has ended.
-        var isLocked = locks.Count > 0;
-        if (_outlived is { } outlived && !locks.TrueForAll(outlived.Around.Contains))
-            _outlived = null;
-        if (source == CommandSource.SaveChanges)
-            Interlocked.Exchange(ref _outlived, null)?.Request.WarnOnce(FencingLog.SavedAfterRequest, context.GetType().Name);
-
-        if (!isLocked)
-            (_loadedBefore, _hasReadWithoutLock) = ([], _hasReadWithoutLock || source is CommandSource.LinqQuery or CommandSource.FromSqlQuery);
+        if (locks.Count == 0)
+        {
+            _loadedBefore = null;
+            _hasReadWithoutLock |= source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
+        }
         else if (_hasReadWithoutLock)
-            (_loadedBefore, _hasReadWithoutLock) = (TrackedEntities.Objects(EntriesAsTheyAre().Where(CanOverwrite)), false);
+        {
+            _loadedBefore = TrackedEntities.Objects(EntriesAsTheyAre().Where(CanOverwrite));
+            _loadedBefore.ExceptWith(_attachedAfterRead ?? []);
+            _hasReadWithoutLock = false;
+        }
+
+        _attachedAfterRead = null;
+
+        // A save under a new lock belongs to a later request. A save under the surrounding locks doesn't.
+        if (_outlived is { } outlived && !locks.All(outlived.Around.Contains))
+            _outlived = null;
+        return source == CommandSource.SaveChanges ? Interlocked.Exchange(ref _outlived, null)?.Request : null;
+    }
+
+    /// <summary>Call this when the application attaches an entity under a lock. It's current if another context has read under that lock.</summary>
+    public void OnAttached(object entity)
+    {
+        if (!_hasReadWithoutLock || !HeldLock.OfFlow().Exists(held => held.HasRead))
+            return;
+
+        _attachedAfterRead ??= new HashSet<object>(ReferenceEqualityComparer.Instance);
+        _attachedAfterRead.Add(entity);
     }
 
     /// <summary>What was loaded under an earlier lease is as old as what was loaded without one.</summary>
@@ -61,12 +83,10 @@ internal sealed class TrackedUnderLocks(DbContext context)
     /// <summary>Call it in place of <see cref="NoteEnd"/> for a context that another thread may use.</summary>
     public void NoteOutlived(RunningRequest request) => _outlived = new Outlived(request, HeldLock.OfFlow());
 
-    /// <summary>Call it before a save writes under a lock.</summary>
-    public void WarnOfOldEntities(RunningRequest request)
-    {
-        if (_loadedBefore.Count > 0 && EntriesAsTheyAre().Find(entry => entry.State == EntityState.Modified && _loadedBefore.Contains(entry.Entity)) is { } old)
-            request.WarnOnce(FencingLog.LoadedBeforeLock, old.Metadata.ShortName());
-    }
+    /// <summary>Returns the type name of a modified entity that was loaded before the lock, or null if there is none.</summary>
+    public string? FindModifiedOldEntity() => _loadedBefore is { Count: > 0 } old
+        ? EntriesAsTheyAre().Find(entry => entry.State == EntityState.Modified && old.Contains(entry.Entity))?.Metadata.ShortName()
+        : null;
 
     /// <summary>Call it when a request ends that has used the context. Returns whether it leaves unsaved changes.</summary>
     public bool NoteEnd(List<HeldLock> locks)

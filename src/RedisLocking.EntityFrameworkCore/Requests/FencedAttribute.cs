@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.EntityFrameworkCore.Answers;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Requests;
 using RedisLocking.EntityFrameworkCore.SetUp;
 
@@ -23,7 +24,8 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     void IFencedWork.CheckSetUp(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        RegistrationIn(services)?.Check(services);
+        if (RegistrationIn(services) is { } registration)
+            services.GetRequiredService<StartupChecks>().CheckFencedHandler(registration);
     }
 
     void IFencedWork.CheckAnswerStore(IServiceProvider services, IAnswerStore answers)
@@ -43,9 +45,15 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
         var registration = RegistrationIn(services);
-        return registration is null || registration.IsOff(services)
-            ? work(new NoTransaction(services))
-            : TransactionRunner.RunAsync(FencingRegistration<TContext>.ContextIn(services), registration.Options.IdleLimit, work, cancellationToken);
+        if (registration is null || registration.IsOff(services))
+            return work(new NoTransaction(services));
+
+        // The handler wouldn't get the transient instance that has the transaction. Its own instances are fenced individually, as error 126 reports.
+        var fencesEachSave = registration.Options.GuardOwnTransactions && registration.IsTransient(services) && HeldLock.OfFlow().Count > 0;
+        if (fencesEachSave)
+            return work(new NoTransaction(services));
+
+        return TransactionRunner.RunAsync(registration.GetContext(services), registration.Options.IdleLimit, work, cancellationToken);
     }
 
     // Null in a test that has no host, and so has not called AddFence.

@@ -78,6 +78,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public Task CommitAsync() => OrFailAsync(async () =>
     {
         ThrowIfUnfinished();
+        var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
         await ProveAsync().ConfigureAwait(false);
         if (_mark is not null)
             await BegunRecord.ClearAsync(watch, _mark).ConfigureAwait(false);
@@ -93,6 +94,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
 
         HasCommitted = true;
+        watch.History.LeftUnsaved.Add(unsaved, areDiscarded: watch.Saves.HasUndoneWrites);
     });
 
     /// <summary>Undoes what the handler has written, unless it was committed. Never throws, because that would hide the handler's outcome.</summary>
@@ -149,14 +151,6 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
         if (!watch.Saves.HasUndoneWrites && watch.History.Lost.FindChange() is { } lost)
             throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
-
-        var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
-        if (unsaved.Count > 0)
-        {
-            throw new InvalidOperationException(
-                $"A fenced handler has returned with unsaved changes in {Name}: {TrackedEntities.Describe(unsaved)}. A later save would be outside of the lock. "
-                + "Call SaveChangesAsync inside the handler, or ChangeTracker.Clear() to discard them.");
-        }
     }
 
     private Task FindRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => begun is null

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
-/// <summary>Stands in for the transaction of <c>[Fenced]</c> in a test whose context cannot be fenced. Each save then counts at once.</summary>
+/// <summary>Replaces the transaction of <c>[Fenced]</c> if the context is transient, or can't be fenced in a test. Each save then commits.</summary>
 internal sealed class NoTransaction(IServiceProvider services) : IFencedTransaction
 {
     public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default)

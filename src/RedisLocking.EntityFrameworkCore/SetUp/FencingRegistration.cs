@@ -2,66 +2,56 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
-using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.Interceptors;
-using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Shows that <c>AddFence</c> or <c>AddFencing</c> was called for a type of context.</summary>
-internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Options)
-    where TContext : DbContext
+/// <summary>Represents a call to <c>AddFence</c> or <c>AddFencing</c>.</summary>
+/// <param name="contextType">The context type of the call.</param>
+/// <param name="options">The options of the call.</param>
+/// <param name="services">The application's registrations. They are complete only after the container is built.</param>
+internal abstract class FencingRegistration(Type contextType, DbContextFencingOptions options, IServiceCollection services)
 {
-    private readonly FirstReport _off = new();
+    private bool? _isTransient;
 
-    public static TContext ContextIn(IServiceProvider scope) =>
-        scope.GetService<TContext>()
-        ?? throw new FencingSetUpException(
-            $"The fence of {typeof(TContext).Name} needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
+    public Type ContextType => contextType;
+
+    public DbContextFencingOptions Options => options;
+
+    public IServiceCollection Services => services;
+
+    public DbContext GetContext(IServiceProvider scope) => Resolve(scope, contextType);
 
     /// <summary>Whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>
-    public bool IsInTest(IServiceProvider services) => TestHost.HasTestLocks(services) || (Options.IsRecommended && TestHost.HasTestServer(services));
+    public bool IsInTest(IServiceProvider provider) => TestHost.HasTestLocks(provider) || (options.IsRecommended && TestHost.HasTestServer(provider));
 
     /// <summary>Whether the context of a test runs without its fence.</summary>
     public bool IsOff(IServiceProvider scope) =>
-        IsInTest(scope) && ContextIn(scope).GetService<IDbContextTransactionManager>() is not FencingTransactionManager;
+        IsInTest(scope) && GetContext(scope).GetService<IDbContextTransactionManager>() is not FencingTransactionManager;
 
-    /// <summary>Checks at the start that the context has the tables and the options of fencing.</summary>
-    /// <exception cref="FencingSetUpException">Something is missing. The message names the remedy.</exception>
-    public void Check(IServiceProvider services)
+    /// <summary>Whether each consumer in a scope gets a different instance. A transient factory method can also return a scoped instance.</summary>
+    public bool IsTransient(IServiceProvider scope) => _isTransient ??= CreatesSeparateInstances(scope);
+
+    protected static DbContext Resolve(IServiceProvider scope, Type type) =>
+        scope.GetService(type) as DbContext
+        ?? throw new FencingSetUpException(
+            $"The fence of {type.Name} needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
+
+    private bool CreatesSeparateInstances(IServiceProvider scope)
     {
-        var scope = services.CreateAsyncScope();
-        try
-        {
-            var context = ContextIn(scope.ServiceProvider);
-            var logger = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("RedisLocking.Fencing");
-            if (IsOff(scope.ServiceProvider))
-            {
-                if (_off.TryTake())
-                    FencingLog.NotFencedInTest(logger, typeof(TContext).Name);
-                return;
-            }
-
-            _ = DatabaseProvider.Named(context.Database.ProviderName);
-            _ = ContextSetUp.Require(context, needsFence: Options.GuardOwnTransactions);
-            _ = LockingTables.Of(context);
-            if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
-                FencingLog.ManagerReplaced(logger, replaced.Name, context.GetType().Name);
-        }
-        catch (Exception failure) when (failure is not FencingSetUpException)
-        {
-            // The context may need a request, for example to choose a tenant's database. Its first use makes the same checks.
-        }
-        finally
-        {
-            // A service that the context needs may only be disposed asynchronously.
-            scope.DisposeAsync().AsTask().GetAwaiter().GetResult();
-        }
+        var descriptor = services.LastOrDefault(service => service.ServiceType == contextType && !service.IsKeyedService);
+        if (descriptor is not { Lifetime: ServiceLifetime.Transient })
+            return false;
+        return descriptor.ImplementationType is not null || !ReferenceEquals(GetContext(scope), GetContext(scope));
     }
+}
+
+/// <summary>Lets the container find the <see cref="FencingRegistration"/> of a context type.</summary>
+internal sealed class FencingRegistration<TContext>(DbContextFencingOptions options, IServiceCollection services)
+    : FencingRegistration(typeof(TContext), options, services)
+    where TContext : DbContext
+{
+    public static TContext ContextIn(IServiceProvider scope) => (TContext)Resolve(scope, typeof(TContext));
 }

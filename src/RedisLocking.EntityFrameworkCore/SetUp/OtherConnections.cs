@@ -12,13 +12,30 @@ internal static class OtherConnections
     // The warning has a category to itself, because an application that has checked its SQL needs to turn it off.
     private const string Category = "RedisLocking.OtherConnections";
 
-    public static void Report(ILoggerFactory loggers, Type context)
+    // The class name prefixes of each driver.
+    private static readonly (string Prefix, SqlFenceDialect Dialect)[] Drivers =
+    [
+        ("Npgsql", SqlFenceDialect.PostgreSql), ("MySql", SqlFenceDialect.MySql), ("Sqlite", SqlFenceDialect.Sqlite),
+        ("SqlConnection", SqlFenceDialect.SqlServer),
+    ];
+
+    /// <summary>Logs one warning for each assembly that can open a connection to the database of a fenced context.</summary>
+    public static void Report(ILoggerFactory loggers, IReadOnlyList<FencedContextInfo> contexts)
     {
-        foreach (var assembly in AssembliesAround(context))
+        var contextNames = string.Join(" and ", contexts.Select(context => context.Type.Name));
+        foreach (var assembly in contexts.SelectMany(context => AssembliesAround(context.Type)).Distinct())
         {
-            if (AssemblyUses.Of(assembly)?.Opener is { } opener)
-                FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, opener, context.Name);
+            var opener = AssemblyUses.Of(assembly)?.Openers.FirstOrDefault(opener => contexts.Any(context => CanReach(opener, context.Dialect)));
+            if (opener is not null)
+                FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, opener, contextNames);
         }
+    }
+
+    /// <summary>Whether a driver class might connect to a kind of database. Generic classes can, and so can any class if the kind is unknown.</summary>
+    public static bool CanReach(string opener, SqlFenceDialect? dialect)
+    {
+        var driver = Array.Find(Drivers, driver => opener.StartsWith(driver.Prefix, StringComparison.Ordinal));
+        return dialect is null || driver.Dialect is null || driver.Dialect == dialect;
     }
 
     /// <summary>The loaded assemblies that are no packages. A single-file application shows only those of its entry point and its context.</summary>

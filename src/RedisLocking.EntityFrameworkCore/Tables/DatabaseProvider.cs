@@ -16,6 +16,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
         BeginWithDefaults = "COMMIT; BEGIN",
         CommitsInCommand = true,
+        MakeReadOnly = "SET TRANSACTION READ ONLY",
+        SnapshotLevels = [IsolationLevel.RepeatableRead, IsolationLevel.Serializable, IsolationLevel.Snapshot],
     };
 
     private static readonly DatabaseProvider MySql = new(SqlFenceDialect.MySql, new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
@@ -23,6 +25,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
         HasSessionIdleLimit = true,
         EndsTransactionsUnnoticed = true,
+        MakeReadOnly = "ROLLBACK; START TRANSACTION READ ONLY",
+        SnapshotLevels = [IsolationLevel.Unspecified, IsolationLevel.RepeatableRead, IsolationLevel.Snapshot],
     };
 
     private static readonly DatabaseProvider Sqlite = new(SqlFenceDialect.Sqlite, new("TEXT", "INTEGER", "TEXT", "TEXT", "BLOB", "BLOB"))
@@ -41,6 +45,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     {
         Probe = "SAVE TRANSACTION fenced_probe",
         ReleasesSavepoints = false,
+        SnapshotLevels = [IsolationLevel.Snapshot],
     };
 
     /// <summary>The level of a fenced handler. With a snapshot, the guard of a nested request could not show what earlier holders committed.</summary>
@@ -63,6 +68,12 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     /// <summary>Begins a new transaction again with the isolation level of the server, which its driver has overruled.</summary>
     public string? BeginWithDefaults { get; init; }
+
+    /// <summary>Makes a transaction that hasn't written read-only. Null if a query can't write in this database.</summary>
+    public string? MakeReadOnly { get; init; }
+
+    /// <summary>The isolation levels at which a transaction doesn't see what others have committed since its first read.</summary>
+    public IReadOnlyList<IsolationLevel> SnapshotLevels { get; init; } = [];
 
     /// <summary>Whether a command can carry its own commit, and the driver notices that.</summary>
     public bool CommitsInCommand { get; init; }

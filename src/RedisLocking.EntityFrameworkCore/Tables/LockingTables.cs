@@ -41,6 +41,30 @@ internal sealed class LockingTables
 
     public SqlAnswerStore AnswersOn(DbConnection open) => new(open, Answers);
 
+    /// <summary>Whether a statement has failed because its table is missing or has other columns.</summary>
+    public bool IsMissingTable(InvalidOperationException failure) => failure.InnerException is DbException cause && Fences.Database!.IsOtherTable(cause);
+
+    /// <summary>Queries the fence table. Returns an error message with its remedy, or null if the table is usable.</summary>
+    public async Task<string?> FindFenceTableErrorAsync(IRelationalConnection connection, CancellationToken cancellationToken)
+    {
+        await connection.OpenAsync(cancellationToken, errorsExpected: true).ConfigureAwait(false);
+        try
+        {
+            var session = new SqlSession(connection.DbConnection);
+            var query = Fences.Fill("SELECT resource, token, lease_id, guarded_at FROM {table} WHERE 1 = 0");
+            await Fences.UseAsync(session, () => session.FindAsync(query, [], cancellationToken), cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        catch (InvalidOperationException failure) when (IsMissingTable(failure))
+        {
+            return failure.Message;
+        }
+        finally
+        {
+            await connection.CloseAsync().ConfigureAwait(false);
+        }
+    }
+
     private static bool IsForeignAndRequired(IProperty property) =>
         property is { IsNullable: false, ValueGenerated: ValueGenerated.Never }
         && property.Name is not ("resource" or "name" or "token" or "lease_id" or "guarded_at" or "request" or "ends_at");

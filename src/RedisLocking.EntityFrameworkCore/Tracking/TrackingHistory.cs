@@ -42,6 +42,8 @@ internal sealed class TrackingHistory
 
     public LostChanges Lost { get; }
 
+    public UnsavedHandlerChanges LeftUnsaved { get; } = new();
+
     /// <summary>Whether a guard has run. What only a nested guard needs is not kept for a context that never meets a lock.</summary>
     public bool IsGuarded { get; set; }
 
@@ -97,6 +99,7 @@ internal sealed class TrackingHistory
 
     private void OnTracked(EntityEntry entry, bool fromQuery)
     {
+        LeftUnsaved.Remove(entry.Entity);
         if (!fromQuery && (entry.State == EntityState.Unchanged || (entry.State == EntityState.Added && IsGuarded)))
             _origins.AddOrUpdate(entry.Entity, entry.State);
         else if (!fromQuery && IsGuarded)
@@ -119,6 +122,9 @@ internal sealed class TrackingHistory
 
     private void OnStateChanged(object? sender, EntityStateChangedEventArgs args)
     {
+        if (!TrackedEntities.IsUnsaved(args.Entry))
+            LeftUnsaved.Remove(args.Entry.Entity);
+
         if (args.NewState == EntityState.Modified)
             Filters.NoteChange(args.Entry);
         else if (args.NewState == EntityState.Unchanged && IsGuarded)
@@ -127,6 +133,7 @@ internal sealed class TrackingHistory
 
     private void OnSaving(object? sender, SavingChangesEventArgs args)
     {
+        LeftUnsaved.ThrowIfSaved(Context);
         if (!_canHideChanges && Lost.IsEmpty)
             return;
 

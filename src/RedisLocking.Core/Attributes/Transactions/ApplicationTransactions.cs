@@ -51,6 +51,9 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     /// </summary>
     public abstract void NoteStart(RunningRequest request);
 
+    /// <summary>Call this after <see cref="NoteStart"/> and before the handler, for work that accesses the database.</summary>
+    public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
+
     /// <summary>Notes where a request has left its lease, so that later requests for its lock borrow it.</summary>
     public void Note(KeptLeases kept) =>
         ImmutableInterlocked.Update(ref _noted, static (noted, added) => noted.RemoveAll(other => other == added || other.HasEnded).Add(added), kept);

@@ -56,8 +56,13 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     {
         try
         {
+            var isStarting = !_hasStarted;
             using (Enter())
+            {
+                if (isStarting)
+                    await BeforeHandlerAsync(CancellationToken.None).ConfigureAwait(false);
                 await handler().ConfigureAwait(false);
+            }
         }
         catch (Exception failure)
         {
@@ -148,6 +153,10 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         if (added is not null && _hasStarted)
             Transactions?.NoteStart(this);
     }
+
+    /// <summary>Lets the database record the fencing tokens. Call this after acquiring a lock inside <see cref="RunAsync(Func{Task})"/>.</summary>
+    protected Task BeforeHandlerAsync(CancellationToken cancellationToken) =>
+        Lease is null || Transactions is null ? Task.CompletedTask : Transactions.BeforeHandlerAsync(cancellationToken);
 
     /// <summary>The last step of <see cref="RunAsync(Func{Task})"/>. An adapter adds how it reports a failed release.</summary>
     /// <param name="lease">Null if the request has none. If a transaction keeps the lock, the release only gives the lease back.</param>

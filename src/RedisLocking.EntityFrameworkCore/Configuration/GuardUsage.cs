@@ -1,0 +1,42 @@
+using System.Reflection;
+using RedisLocking.Core.Attributes.SetUp;
+
+namespace RedisLocking.EntityFrameworkCore.Configuration;
+
+/// <summary>Determines from assembly metadata whether the application might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
+/// <remarks>
+/// Both reload the entities that were loaded before the lock, which requires a snapshot of each entity from the time it was loaded. An application
+/// that uses neither doesn't have to pay for those snapshots.
+/// </remarks>
+internal sealed class GuardUsage
+{
+    private static readonly Lazy<GuardUsage> Shared = new(WatchProcess);
+
+    private volatile bool _isPossible;
+
+    /// <summary>Covers the assemblies that are loaded now or later.</summary>
+    public static GuardUsage InProcess => Shared.Value;
+
+    public bool IsPossible => _isPossible;
+
+    public void Inspect(Assembly assembly)
+    {
+        var library = typeof(GuardUsage).Assembly.GetName().Name;
+        if (_isPossible || assembly.IsDynamic || !Array.Exists(assembly.GetReferencedAssemblies(), reference => reference.Name == library))
+            return;
+
+        // Without metadata, assume that the assembly uses them.
+        var uses = AssemblyUses.Of(assembly);
+        if (uses is null || uses.Names("FencedAttribute`1") || uses.Names("DbContextGuardExtensions"))
+            _isPossible = true;
+    }
+
+    private static GuardUsage WatchProcess()
+    {
+        var usage = new GuardUsage();
+        AppDomain.CurrentDomain.AssemblyLoad += (_, loaded) => usage.Inspect(loaded.LoadedAssembly);
+        foreach (var assembly in AppDomain.CurrentDomain.GetAssemblies())
+            usage.Inspect(assembly);
+        return usage;
+    }
+}

@@ -1,0 +1,44 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>Implements <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/> for the requests of one scope.</summary>
+/// <remarks>It uses the scope's own contexts, because only they have the request's tenant and open transaction.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<GuardedContextType> types)
+{
+    // A scope can send multiple messages concurrently, but its contexts aren't thread-safe.
+    private readonly SemaphoreSlim _turn = new(1);
+
+    /// <exception cref="LockLostException">A newer holder has already recorded its token, so the handler must not run.</exception>
+    public async Task RecordAsync(CancellationToken cancellationToken)
+    {
+        if (HeldLock.OfFlow().Count == 0)
+            return;
+
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            foreach (var type in types.Where(static type => type.RecordsTokenOnAcquire))
+                await RecordAsync((DbContext)scope.GetRequiredService(type.Type), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private static Task RecordAsync(DbContext context, CancellationToken cancellationToken)
+    {
+        // In a test, the context can run without its fence.
+        if (context.GetService<IDbContextTransactionManager>() is not FencingTransactionManager)
+            return Task.CompletedTask;
+
+        return context.Database.CreateExecutionStrategy().ExecuteAsync(ContextState.Of(context).RecordTokensAsync, cancellationToken);
+    }
+}

@@ -1,0 +1,28 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Contexts;
+
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
+
+/// <summary>Detects that a locked request adds, updates or removes an entity, so that its lock is held until the save even if it sends no command.</summary>
+[SuppressMessage("Usage", "EF1001", Justification = "The public events need a subscription before the context's first use, and allocate for each entity.")]
+internal sealed class PendingChangeListener : LocalViewListener
+{
+    public static void AddTo(IServiceCollection services) => services.RemoveAll<ILocalViewListener>().AddScoped<ILocalViewListener, PendingChangeListener>();
+
+    public override void StateChanged(InternalEntityEntry entry, EntityState oldState, bool fromQuery)
+    {
+        base.StateChanged(entry, oldState, fromQuery);
+        if (fromQuery || RunningRequest.Innermost is null)
+            return;
+
+        if (oldState == EntityState.Detached)
+            ContextState.Find(entry.Context)?.Fence?.OnAttached(entry.Entity);
+        if (entry.EntityState is EntityState.Added or EntityState.Modified or EntityState.Deleted)
+            ContextState.Of(entry.Context).NoteUse();
+    }
+}

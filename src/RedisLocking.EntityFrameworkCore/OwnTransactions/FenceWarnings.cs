@@ -1,0 +1,89 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+/// <summary>Logs every warning about a request that uses a context outside of the fence's guarantee, once for each endpoint or message type.</summary>
+internal sealed class FenceWarnings(DbContext context)
+{
+    private static readonly ConditionalWeakTable<ILockLease, object> FirstSnapshots = [];
+
+    private string ContextName => context.GetType().Name;
+
+    /// <summary>Explains the failure of a statement on the fence table, unless the application would have had the same error without the fence.</summary>
+    public static void OnStatementFailed(HeldLock? held, DbException failure)
+    {
+        if (FindRemedy(failure) is { } remedy)
+            held?.Request.WarnOnce(FencingLog.StatementFailed, remedy);
+    }
+
+    public static void OnSaveOfOldEntity(string entity) => RunningRequest.Innermost?.WarnOnce(FencingLog.LoadedBeforeLock, entity);
+
+    public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
+    {
+        if (steps.HasFlag(FenceSteps.WarnOfManyHolders))
+            RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, ContextName);
+        if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
+            OnUnguardedSql();
+        if (!steps.HasFlag(FenceSteps.NoteWrite))
+            return;
+
+        // A pause between two commits can leave the first without the second.
+        var committed = locks.Find(held => held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != transaction);
+        committed?.Request.WarnOnce(FencingLog.SecondCommit, ContextName);
+    }
+
+    /// <summary>Call this before a read that isn't fenced. A read outside of a snapshot is treated as a separate snapshot.</summary>
+    public void BeforeUnfencedRead(GuardedTransaction? transaction)
+    {
+        if (RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read }) is not { Lease: { } lease } reader)
+            return;
+
+        var snapshot = transaction is { IsOpen: true, HasRepeatableReads: true } ? transaction.Identity : new object();
+        if (!FirstSnapshots.GetOrAdd(lease, snapshot).Equals(snapshot))
+            reader.WarnOnce(FencingLog.SecondRead, ContextName);
+    }
+
+    /// <summary>Call this when a write has passed its check.</summary>
+    public void OnWriteChecked(IEnumerable<HeldLock> locks) =>
+        locks.FirstOrDefault(held => held.HasUnprotectedRead)?.Request.WarnOnce(FencingLog.ReadUnclaimed, ContextName);
+
+    public void OnSnapshotBeforeLock(HeldLock held) => held.Request.WarnOnce(FencingLog.SnapshotBeforeLock, ContextName);
+
+    public void OnUnguardedSql() => RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, ContextName);
+
+    public void OnWriteAfterRequest(RunningRequest request) => request.WarnOnce(FencingLog.SavedAfterRequest, ContextName);
+
+    public void OnConnectionOpenedByApplication(RunningRequest request)
+    {
+        if (!request.IsFenced && HeldLock.Of(request).Any())
+            request.WarnOnce(FencingLog.ConnectionOpened, ContextName);
+    }
+
+    public void OnMissingTable(HeldLock held, SqlEffect effect)
+    {
+        if (effect is SqlEffect.RawQuery or SqlEffect.RawWrite)
+            held.Request.WarnOnce(FencingLog.NoFenceTable, ContextName);
+    }
+
+    // The numbers are MySQL and SQL Server error codes. PostgreSQL reports the ordinary conflicts of SERIALIZABLE from the file predicate.c.
+    private static string? FindRemedy(DbException failure) => (failure.SqlState, failure.Data["Server Error Code"] ?? failure.Data["HelpLink.EvtID"]) switch
+    {
+        ("42501", _) or (_, 1142 or 1143 or "229") => "The context needs the permission to write that table, even for a request that only reads",
+        ("22P05", _) => "The database encoding lacks a character of the lock name. Add |hash to the placeholder that contains it",
+        ("40001", _) when failure.Data["File"] is not (null or "predicate.c") =>
+            "At REPEATABLE READ and above, this happens if another holder has used the lock since the transaction's first read. Retry the request",
+        _ when IsTimeout(failure) =>
+            "It probably waited for the transaction of a previous holder. Set IdleLimit to terminate such transactions. On SQLite, it waits for any writer",
+        _ => null,
+    };
+
+    // The drivers have no common error code for a timeout.
+    private static bool IsTimeout(DbException failure) =>
+        failure.InnerException is TimeoutException || failure.SqlState is "55P03" or "57014"
+        || failure.Message.Contains("timeout", StringComparison.OrdinalIgnoreCase) || failure.Message.Contains("is locked", StringComparison.Ordinal);
+}

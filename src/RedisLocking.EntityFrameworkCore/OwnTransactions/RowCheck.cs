@@ -1,0 +1,68 @@
+using System.Data.Common;
+using RedisLocking.EntityFrameworkCore.Commands;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+/// <summary>What a context has established about the fence row of a lock. Each state includes the preceding ones.</summary>
+internal enum RowState
+{
+    /// <summary>The row might have the token of another lease.</summary>
+    Unknown,
+
+    /// <summary>The row has had the lease's token, so no previous holder can commit anymore. Reads require this state.</summary>
+    Recorded,
+
+    /// <summary>The transaction has locked the row with the lease's token in it, so the next holder waits for it. Commits require this state.</summary>
+    Locked,
+
+    /// <summary>The transaction has also updated the row, so after its commit, a transaction with an older snapshot can't record a token.</summary>
+    Updated,
+}
+
+/// <summary>The result of a <see cref="RowCheck"/> that hasn't thrown <see cref="LockLostException"/>.</summary>
+internal enum CheckResult
+{
+    Passed,
+
+    /// <summary>A row has a newer token, but the command is a query that may still run. It must not write.</summary>
+    Superseded,
+
+    /// <summary>The database is read-only or has no fence table.</summary>
+    Skipped,
+}
+
+/// <summary>A request to bring the fence rows of some locks into a state.</summary>
+/// <param name="Required">The state that the rows must reach.</param>
+/// <param name="Transaction">The transaction to check in, or null to autocommit.</param>
+/// <param name="Effect">What the command or commit that follows the check does.</param>
+internal sealed record RowCheck(RowState Required, GuardedTransaction? Transaction, SqlEffect Effect)
+{
+    /// <summary>Whether the commit follows before the handler continues. Only then can the default idle limit not fail a healthy handler.</summary>
+    public bool IsCommitNext { get; init; }
+
+    /// <summary>Whether the caller blocks its thread. The check then uses the driver's synchronous methods, so that it needs no second thread.</summary>
+    public bool IsSynchronous { get; init; }
+
+    /// <summary>A transaction that the database has already completed, but that the driver still requires on each command.</summary>
+    public DbTransaction? EndedTransaction { get; init; }
+
+    public bool LocksRows => Required >= RowState.Locked;
+
+    /// <summary>Whether the check is for a single query, and not for a transaction in which the application can also write.</summary>
+    public bool IsForQuery => Effect is SqlEffect.Read or SqlEffect.RawQuery && (!LocksRows || Transaction is { IsHidden: true });
+
+    public static RowCheck Record(GuardedTransaction? transaction, SqlEffect effect) => new(RowState.Recorded, transaction, effect);
+
+    public static RowCheck Lock(GuardedTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
+
+    /// <summary>Creates the check that directly precedes a commit.</summary>
+    /// <remarks>
+    /// An update would conflict with another open transaction of the same lease, which could wait for the row or fail with a serialization error.
+    /// In that case, the row is only locked.
+    /// </remarks>
+    public static RowCheck BeforeCommit(GuardedTransaction transaction, SqlEffect effect, bool hasOtherTransaction)
+    {
+        var updatesRows = effect.Writes() && !hasOtherTransaction;
+        return new(updatesRows ? RowState.Updated : RowState.Locked, transaction, effect) { IsCommitNext = true };
+    }
+}

@@ -1,0 +1,172 @@
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+/// <summary>Compares the fencing tokens of leases with their fence rows for one <see cref="RowCheck"/>.</summary>
+/// <remarks>
+/// The row alone determines the outcome, so a lost lease can still write until a newer holder records its token:
+/// <list type="bullet">
+/// <item>The row has this lease: the check passes (<see cref="VerifyAsync"/>).</item>
+/// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
+/// <item>The row has a newer token: the work is rejected (<see cref="OnNewerToken"/>).</item>
+/// </list>
+/// </remarks>
+internal sealed class TokenComparison(FenceChecker checker, SqlSession session, RowCheck check)
+{
+    public CheckResult Result { get; private set; } = CheckResult.Passed;
+
+    private FenceRows Rows => checker.Rows;
+
+    /// <exception cref="LockLostException">A row has a newer token.</exception>
+    public async Task RunAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        var pending = await ExcludeLockedByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
+
+        // SQLite has one writer, so recording any token would wait for that other transaction too.
+        var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.OfFlow().Exists(Rows.IsWrittenByOther);
+        if (wouldWaitForItself)
+        {
+            pending.ForEach(held => held.HasUnprotectedRead |= !Rows.ClaimOf(held).IsRecorded);
+            return;
+        }
+
+        // Don't lock a row for a read unless necessary. Otherwise, a holder that is paused in its transaction would block the next one.
+        if (!check.LocksRows)
+            pending = await VerifyAsync(pending, RowState.Recorded, cancellationToken).ConfigureAwait(false);
+
+        if (session is FencedTransaction transaction && pending.Count > 0)
+        {
+            await LimitIdleTimeAsync(transaction, pending[0], cancellationToken).ConfigureAwait(false);
+            pending = await VerifyAsync(pending, check.LocksRows ? check.Required : RowState.Locked, cancellationToken).ConfigureAwait(false);
+        }
+
+        pending = await ExcludeSupersededAsync(pending, cancellationToken).ConfigureAwait(false);
+        await RecordAsync(pending, cancellationToken).ConfigureAwait(false);
+    }
+
+    // Another transaction of the same lease that has written a row already keeps the next holder out. Waiting for it would deadlock the request.
+    private async Task<List<HeldLock>> ExcludeLockedByOtherTransactionAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        var lockedByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
+        if (check.LocksRows || check.Effect.Writes())
+        {
+            // Not every database can confirm that the other transaction is still open.
+            foreach (var held in lockedByOther)
+            {
+                if (await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false))
+                    OnNewerToken(held);
+            }
+        }
+
+        return [.. locks.Except(lockedByOther)];
+    }
+
+    /// <summary>Brings the rows that already have their lease into a state, and returns the remaining locks.</summary>
+    private async Task<List<HeldLock>> VerifyAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
+    {
+        var expected = locks.FindAll(held => held.WasRecorded);
+        var mismatched = await Rows.FindMismatchedAsync(session, expected, state, cancellationToken).ConfigureAwait(false);
+        var verified = expected.Except(mismatched).ToList();
+        verified.ForEach(held => OnPassed(held, state, hasRecorded: false));
+        return [.. locks.Except(verified)];
+    }
+
+    // An attempt to record a token waits for the newer holder's transaction and locks its row. A query that may run anyway shouldn't do either.
+    private async Task<List<HeldLock>> ExcludeSupersededAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        List<HeldLock> remaining = [];
+        foreach (var held in locks)
+        {
+            if (MayQueryWhenSuperseded(held) && await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false))
+                OnNewerToken(held);
+            else
+                remaining.Add(held);
+        }
+
+        return remaining;
+    }
+
+    /// <summary>Writes each lease to its row, unless the row has a newer token.</summary>
+    private async Task RecordAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        var lostRecords = locks.FindAll(HasLostRecord);
+        lostRecords.Find(held => held.MayOutliveRows)?.Lease.ThrowIfLost();
+        while (locks.Count > 0)
+        {
+            var superseded = await Rows.RecordAsync(session, locks, cancellationToken).ConfigureAwait(false);
+            if (superseded is null)
+                break;
+
+            OnNewerToken(superseded);
+            locks.Remove(superseded);
+        }
+
+        foreach (var held in locks)
+        {
+            held.HasUnprotectedRead |= lostRecords.Contains(held);
+            held.RecordedIn = check.Transaction;
+            Rows.ClaimOf(held).IsRecorded = true;
+            OnPassed(held, check.Transaction is null ? RowState.Recorded : RowState.Updated, hasRecorded: true);
+        }
+    }
+
+    /// <summary>Rejects the work of a lease whose row has a newer token. There are two exceptions.</summary>
+    private void OnNewerToken(HeldLock held)
+    {
+        if (MayQueryWhenSuperseded(held))
+            Result = CheckResult.Superseded;
+        else if (held.IsOutlived)
+            checker.Warnings.OnWriteAfterRequest(held.Request);
+        else
+            throw Rows.CreateRejection(held);
+    }
+
+    // If a query failed after the handler has committed, the caller would retry work that is already stored.
+    private bool MayQueryWhenSuperseded(HeldLock held) => check.IsForQuery && held.MayHaveCommitted;
+
+    private void OnPassed(HeldLock held, RowState state, bool hasRecorded)
+    {
+        // A token that is known to be committed remains known after this transaction.
+        var keepsCommittedState = check.IsCommitNext && checker.Known.GetState(held, transaction: null) == RowState.Recorded;
+        if (!keepsCommittedState)
+            checker.Known.SetState(held, state, check.Transaction);
+
+        if (state < RowState.Locked)
+            return;
+
+        var transaction = check.Transaction!;
+        transaction.NoteHeld(held);
+        if (!check.IsCommitNext)
+        {
+            Rows.ClaimOf(held).Add(transaction.AsHolderOf(held, session.Connection, isExclusive: hasRecorded));
+        }
+        else if (state == RowState.Updated && checker.HasInterceptors)
+        {
+            // An interceptor might write through another context before the commit, and must not wait for this row. SqlFence still waits for it,
+            // because its transaction could outlast this one.
+            Rows.ClaimOf(held).Add(transaction.AsHolderOf(held, session.Connection, isExclusive: true) with { IsAutomatic = false });
+        }
+    }
+
+    // Detects that the lease has read, but its token was rolled back or is in another fence table. A previous holder might have committed since.
+    private bool HasLostRecord(HeldLock held)
+    {
+        if (!held.HasRead)
+            return false;
+        if (checker.WasHandedOut)
+            return held.WasRecorded;
+
+        var wasRolledBack = held.RecordedIn is { IsOpen: false, HasCommitted: false };
+        return Rows.ClaimOf(held).IsRecorded && (check.Effect.Writes() || wasRolledBack);
+    }
+
+    private async Task LimitIdleTimeAsync(FencedTransaction transaction, HeldLock held, CancellationToken cancellationToken)
+    {
+        // MySQL's limit remains on the connection, and can only be removed after a commit that EF Core sends.
+        var appliesEarly = checker.IdleLimit is not null && !Rows.Provider.HasSessionIdleLimit;
+        var isDue = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
+        if (isDue && DbContextFencingOptions.LimitFor(held.Lease, checker.IdleLimit) is { } limit)
+            check.Transaction!.IdleLimit = await Rows.LimitIdleTimeAsync(transaction, limit, cancellationToken).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,34 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+
+namespace RedisLocking.EntityFrameworkCore.SetUp;
+
+/// <summary>Identifies the database of a context from its options, without a connection. A null value is unknown.</summary>
+/// <remarks>It ignores the host, because a server can have multiple names, and a read replica has the same data.</remarks>
+internal sealed record DatabaseIdentity(Type? Provider, string? Name)
+{
+    private static readonly string[] NameKeys = ["Database", "Initial Catalog", "DB"];
+    private static readonly string[] FileKeys = ["Data Source", "DataSource", "Filename"];
+
+    public static DatabaseIdentity Unknown { get; } = new(null, null);
+
+    public static DatabaseIdentity From(IDbContextOptions options)
+    {
+        var provider = options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider);
+        if (provider is not RelationalOptionsExtension relational)
+            return new(provider?.GetType(), Name: null);
+
+        var settings = new DbConnectionStringBuilder { ConnectionString = relational.ConnectionString ?? relational.Connection?.ConnectionString };
+        var isFile = provider.GetType().Name.StartsWith("Sqlite", StringComparison.Ordinal);
+        var key = Array.Find(isFile ? FileKeys : NameKeys, settings.ContainsKey);
+        var name = key is null ? null : settings[key].ToString();
+        return new(provider.GetType(), isFile ? Path.GetFileName(name) : name);
+    }
+
+    public bool MayBeSameAs(DatabaseIdentity other)
+    {
+        var providersDiffer = Provider is not null && other.Provider is not null && Provider != other.Provider;
+        var namesDiffer = Name is not null && other.Name is not null && !Name.Equals(other.Name, StringComparison.OrdinalIgnoreCase);
+        return !providersDiffer && !namesDiffer;
+    }
+}

@@ -1,0 +1,59 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Tables;
+
+namespace RedisLocking.EntityFrameworkCore.SetUp;
+
+/// <summary>The cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>.</summary>
+internal sealed class OldRowCleanup(FencingRegistration registration)
+{
+    private readonly FirstReport _needsRequest = new();
+
+    /// <summary>Returns the number of removed rows.</summary>
+    public async Task<long> RunAsync(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
+    {
+        // The contexts of a test often share one connection, which a second thread must not use.
+        var isDisabled = registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsOff(scope);
+        if (isDisabled || FindConnection(scope) is not { } connection)
+            return 0;
+
+        var tables = LockingTables.Of(connection.Context);
+        await connection.Context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var fences = await tables.Fence.RemoveOldRowsAsync(connection.DbConnection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false);
+            var responses = await tables.AnswersOn(connection.DbConnection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
+            return fences + responses;
+        }
+        catch (InvalidOperationException failure) when (registration.Options.GuardOwnTransactions && tables.IsMissingTable(failure))
+        {
+            // The first run can precede the migrations. StartupChecks reports a fence table that is still missing after startup.
+            return 0;
+        }
+        finally
+        {
+            await connection.CloseAsync().ConfigureAwait(false);
+        }
+    }
+
+    private IRelationalConnection? FindConnection(IServiceProvider scope)
+    {
+        try
+        {
+            return registration.GetContext(scope).GetService<IRelationalConnection>();
+        }
+        catch (Exception failure) when (failure is not (FencingSetUpException or OutOfMemoryException) && Outages.Find(failure) is null)
+        {
+            var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
+            if (_needsRequest.TryTake())
+                FencingLog.CleanupNeedsRequest(logger, registration.ContextType.Name, failure);
+            return null;
+        }
+    }
+}

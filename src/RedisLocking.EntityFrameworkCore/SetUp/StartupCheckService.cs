@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Hosting;
+
+namespace RedisLocking.EntityFrameworkCore.SetUp;
+
+/// <summary>Runs the <see cref="StartupChecks"/> of the automatic fence, because no attribute shows that the application relies on it.</summary>
+internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecycleService, IDisposable
+{
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _tableCheck = Task.CompletedTask;
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        checks.CheckAutomaticFences();
+        return Task.CompletedTask;
+    }
+
+    // Other hosted services have applied their migrations by now. The query runs in the background, so a slow database doesn't delay startup.
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        var stopping = _stopping.Token;
+        using (ExecutionContext.SuppressFlow())
+            _tableCheck = Task.Run(() => checks.CheckFenceTablesAsync(stopping), CancellationToken.None);
+        return Task.CompletedTask;
+    }
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        // A test host can stop its services again after it has disposed them.
+        if (_tableCheck.IsCompleted || _stopping.IsCancellationRequested)
+            return;
+
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _tableCheck.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        if (!_stopping.IsCancellationRequested)
+            _stopping.Cancel();
+        _stopping.Dispose();
+    }
+}

@@ -1,0 +1,182 @@
+using System.Collections.Concurrent;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Interceptors;
+using RedisLocking.EntityFrameworkCore.Tables;
+
+namespace RedisLocking.EntityFrameworkCore.SetUp;
+
+/// <summary>Checks every precondition of the fence that can be checked at startup. Each finding is logged once.</summary>
+/// <remarks>A fence that can't work at all throws. In a test, the warnings about the application's design are omitted.</remarks>
+internal sealed class StartupChecks(IServiceProvider services, IEnumerable<FencingRegistration> registrations, ILoggerFactory? loggers = null)
+{
+    private readonly ILogger _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger(FencingLog.Category);
+    private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo?> _inspected = [];
+    private readonly ConcurrentDictionary<(string Finding, Type Context), bool> _reported = [];
+
+    private IEnumerable<FencingRegistration> Automatic => registrations.Where(registration => registration.Options.GuardOwnTransactions);
+
+    /// <summary>Checks the contexts that have <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</summary>
+    /// <exception cref="FencingSetUpException">A context can't be fenced.</exception>
+    public void CheckAutomaticFences()
+    {
+        var contexts = Automatic.Select(Inspect).OfType<FencedContextInfo>().ToList();
+        contexts.RemoveAll(context => context.Registration.IsInTest(services));
+        foreach (var context in contexts)
+        {
+            ReportUnfencedContexts(context);
+            if (RegisteredContexts.HasConstructorWithoutOptions(context.Type) && !IsSuppressed(context.Type))
+                FencingLog.ConstructorWithoutOptions(_logger, context.Type.Name);
+        }
+
+        ReportSeparateFenceTables(contexts);
+        OtherConnections.Report(loggers ?? NullLoggerFactory.Instance, contexts);
+    }
+
+    /// <summary>Checks the context of a <c>[Fenced]</c> endpoint or message.</summary>
+    /// <exception cref="FencingSetUpException">The context can't be fenced.</exception>
+    public void CheckFencedHandler(FencingRegistration registration)
+    {
+        if (Inspect(registration) is not { } context)
+            return;
+
+        if (!registration.IsInTest(services))
+            ReportUnfencedContexts(context);
+
+        if (TryInScope(registration.IsTransient) && IsFirstReport(nameof(FencingLog.TransientContext), context.Type))
+        {
+            var consequence = registration.Options.GuardOwnTransactions
+                ? "Under [Locked], each save is fenced and committed separately. Without [Locked], every write is rejected"
+                : "Every write is rejected";
+            FencingLog.TransientContext(_logger, context.Type.Name, consequence);
+        }
+    }
+
+    /// <summary>Queries the fence table of each context that has <see cref="DbContextFencingOptions.GuardOwnTransactions"/>. Never throws.</summary>
+    public async Task CheckFenceTablesAsync(CancellationToken cancellationToken)
+    {
+        foreach (var registration in Automatic.Where(registration => !IsSuppressed(registration.ContextType)))
+        {
+            try
+            {
+                await CheckFenceTableAsync(registration, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                // The database is unavailable, or the context needs a request. The first locked request reports a missing table.
+            }
+        }
+    }
+
+    private async Task CheckFenceTableAsync(FencingRegistration registration, CancellationToken cancellationToken)
+    {
+        if (registration.IsInTest(services))
+            return;
+
+        var scope = services.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            // Contexts might share a connection object that the application has created, and requests are already running.
+            var context = registration.GetContext(scope.ServiceProvider);
+            if (RelationalOptionsExtension.Extract(context.GetService<IDbContextOptions>()).Connection is not null)
+                return;
+
+            if (await LockingTables.Of(context).FindFenceTableErrorAsync(context.GetService<IRelationalConnection>(), cancellationToken)
+                .ConfigureAwait(false) is { } error)
+            {
+                FencingLog.MissingFenceTable(_logger, context.GetType().Name, error);
+            }
+        }
+    }
+
+    /// <summary>Returns null if the context runs without its fence in a test.</summary>
+    private FencedContextInfo? Inspect(FencingRegistration registration) => _inspected.GetOrAdd(registration, _ =>
+    {
+        var unknown = new FencedContextInfo(registration, registration.ContextType);
+        return TryInScope(scope => Inspect(registration, scope), fallback: unknown);
+    });
+
+    private FencedContextInfo? Inspect(FencingRegistration registration, IServiceProvider scope)
+    {
+        var context = registration.GetContext(scope);
+        if (registration.IsOff(scope))
+        {
+            FencingLog.NotFencedInTest(_logger, registration.ContextType.Name);
+            return null;
+        }
+
+        var provider = DatabaseProvider.Named(context.Database.ProviderName);
+        _ = ContextSetUp.Require(context, needsFence: registration.Options.GuardOwnTransactions);
+        var tables = LockingTables.Of(context);
+        if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
+            FencingLog.ManagerReplaced(_logger, replaced.Name, context.GetType().Name);
+
+        return new FencedContextInfo(registration, context.GetType())
+        {
+            Dialect = provider.Dialect,
+            FenceTable = tables.Fences.Identity,
+            Database = DatabaseIdentity.From(context.GetService<IDbContextOptions>()),
+        };
+    }
+
+    private void ReportUnfencedContexts(FencedContextInfo fenced)
+    {
+        // [Fenced] rejects the writes of any other context that has a registration. Without [Fenced], that context needs its own automatic fence.
+        var covering = fenced.Options.GuardOwnTransactions ? Automatic : registrations;
+        foreach (var type in RegisteredContexts.FindTypes(fenced.Registration.Services))
+        {
+            // A context can also be registered under its base class.
+            var isFenced = fenced.Type.IsAssignableTo(type) || covering.Any(registration => registration.ContextType.IsAssignableTo(type));
+            if (isFenced || IsSuppressed(type))
+                continue;
+
+            var database = TryInScope(scope => RegisteredContexts.FindDatabase(scope, type), DatabaseIdentity.Unknown);
+            if (database.MayBeSameAs(fenced.Database) && IsFirstReport(nameof(FencingLog.UnfencedContext), type))
+                FencingLog.UnfencedContext(_logger, type.Name, fenced.Type.Name);
+        }
+    }
+
+    private void ReportSeparateFenceTables(List<FencedContextInfo> contexts)
+    {
+        var candidates = contexts.FindAll(context => context.FenceTable is not null && !IsSuppressed(context.Type));
+        foreach (var (index, context) in candidates.Index())
+        {
+            if (candidates.Take(index).FirstOrDefault(other => HaveSeparateFences(context, other)) is { } other)
+                FencingLog.SeparateFenceTables(_logger, context.Type.Name, other.Type.Name);
+        }
+
+        static bool HaveSeparateFences(FencedContextInfo first, FencedContextInfo second)
+        {
+            var bothRecordEarly = first.Options.RecordTokenOnAcquire && second.Options.RecordTokenOnAcquire;
+            return first.FenceTable != second.FenceTable && first.Database.MayBeSameAs(second.Database) && !bothRecordEarly;
+        }
+    }
+
+    private bool IsSuppressed(Type context) => registrations.Any(registration => registration.Options.SuppressedContexts.Contains(context));
+
+    private bool IsFirstReport(string finding, Type context) => _reported.TryAdd((finding, context), true);
+
+    private T TryInScope<T>(Func<IServiceProvider, T> inspect, T fallback = default!)
+    {
+        var scope = services.CreateAsyncScope();
+        try
+        {
+            return inspect(scope.ServiceProvider);
+        }
+        catch (Exception failure) when (failure is not FencingSetUpException)
+        {
+            // The context might need a request, for example to select a tenant's database. Its first use performs the checks that throw.
+            return fallback;
+        }
+        finally
+        {
+            // A service that the context depends on might only support asynchronous disposal.
+            scope.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        }
+    }
+}

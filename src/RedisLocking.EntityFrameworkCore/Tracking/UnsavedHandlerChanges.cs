@@ -1,0 +1,49 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>
+/// The changes that a <c>[Fenced]</c> handler has left unsaved, for example after a failed validation. They are harmless unless the application
+/// saves them later, outside of the lock.
+/// </summary>
+internal sealed class UnsavedHandlerChanges
+{
+    private HashSet<object>? _entities;
+    private string? _discarded;
+
+    /// <param name="unsaved">The entries with changes when the handler returned.</param>
+    /// <param name="areDiscarded">Whether the entities are reloaded after the handler, so that a later save would silently omit the changes.</param>
+    public void Add(List<EntityEntry> unsaved, bool areDiscarded)
+    {
+        if (unsaved.Count == 0)
+            return;
+
+        if (areDiscarded)
+            _discarded = TrackedEntities.Describe(unsaved);
+        else
+            _entities = TrackedEntities.Objects(unsaved);
+    }
+
+    /// <summary>Call this when the application has reverted the changes of an entity, or tracks it again.</summary>
+    public void Remove(object entity) => _entities?.Remove(entity);
+
+    /// <summary>Call this before each save.</summary>
+    /// <exception cref="InvalidOperationException">The save includes such a change, or would have included it.</exception>
+    public void ThrowIfSaved(DbContext context)
+    {
+        if (Interlocked.Exchange(ref _discarded, null) is { } discarded)
+            throw CreateRejection(context, discarded);
+        if (_entities is not { Count: > 0 } entities)
+            return;
+
+        var included = TrackedEntities.Unsaved(context).FindAll(entry => entities.Contains(entry.Entity));
+        if (included.Count > 0)
+            throw CreateRejection(context, TrackedEntities.Describe(included));
+        _entities = null;
+    }
+
+    private static InvalidOperationException CreateRejection(DbContext context, string changes) => new(
+        $"Cannot save, because a [Fenced] handler has returned with unsaved changes in {context.GetType().Name}: {changes}. Its transaction was "
+        + "committed without them, so this save wouldn't be fenced. Call SaveChangesAsync inside the handler, or ChangeTracker.Clear() to discard them.");
+}
