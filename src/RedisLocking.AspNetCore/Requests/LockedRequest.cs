@@ -158,6 +158,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
         Names = names;
         Note(attempt);
+        await BeforeHandlerAsync(_context.RequestAborted).ConfigureAwait(false);
 
         // The transaction of a fenced endpoint begins before the binder.
         if (IsFenced && TransactionOfFlow is { } transaction)

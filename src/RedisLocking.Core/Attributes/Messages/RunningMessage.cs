@@ -96,6 +96,7 @@ internal sealed class RunningMessage : RunningRequest
             Hold(names, lease);
             _stop = CancellationTokenSource.CreateLinkedTokenSource(lease.LostWithReplacements(), _caller);
             Token = _stop.Token;
+            await BeforeHandlerAsync(_caller).ConfigureAwait(false);
         }
 
         if (attempt.Refused is not { } name)
