@@ -8,7 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Commands;
 public sealed class CommandRulesTests
 {
     private const FenceSteps OfGuard = FenceSteps.CheckGuard | FenceSteps.RefuseBeside | FenceSteps.WarnOfSqlBeside | FenceSteps.CheckWrite;
-    private const FenceSteps OfOpenTransaction = FenceSteps.Depend | FenceSteps.Reopen | FenceSteps.Hold | FenceSteps.ForgetHeld;
+    private const FenceSteps OfOpenTransaction = FenceSteps.Depend | FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld;
     private const FenceSteps OfHiddenTransaction = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
 
     private static readonly (CommandFacts Facts, FenceSteps Steps)[] All =
@@ -82,17 +82,17 @@ public sealed class CommandRulesTests
     public void The_rows_are_held_before_a_write_whose_commit_EF_may_not_see() => Check(
         facts => IsLocked(facts) && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
             or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write and not SqlEffect.First },
-        steps => steps.HasFlag(FenceSteps.Hold));
+        steps => steps.HasFlag(FenceSteps.LockRow));
 
     [Fact]
     public void A_paused_holder_blocks_nobody_before_a_commit_that_EF_sends() =>
-        Check(facts => facts is { Transaction: TransactionKind.OfContext, Effect: <= SqlEffect.Write }, steps => !steps.HasFlag(FenceSteps.Hold));
+        Check(facts => facts is { Transaction: TransactionKind.OfContext, Effect: <= SqlEffect.Write }, steps => !steps.HasFlag(FenceSteps.LockRow));
 
     [Fact]
     public void No_step_needs_a_transaction_that_is_not_there()
     {
         Check(facts => facts.Transaction is TransactionKind.None, steps => (steps & OfOpenTransaction) == FenceSteps.None);
-        Check(facts => facts.Transaction is not TransactionKind.None, steps => (steps & (OfHiddenTransaction | FenceSteps.ClaimAgain)) == FenceSteps.None);
+        Check(facts => facts.Transaction is not TransactionKind.None, steps => (steps & (OfHiddenTransaction | FenceSteps.RecheckToken)) == FenceSteps.None);
         Check(_ => true, steps => steps.HasFlag(FenceSteps.Depend) || (steps & OfOpenTransaction) == FenceSteps.None);
     }
 
@@ -134,7 +134,7 @@ public sealed class CommandRulesTests
         facts => facts is { Source: CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery, Effect: not (SqlEffect.Read or SqlEffect.Write) },
         steps => steps.HasFlag(FenceSteps.ForgetPlace));
 
-    private static bool Claims(FenceSteps steps) => (steps & (FenceSteps.Claim | FenceSteps.Hold)) != FenceSteps.None;
+    private static bool Claims(FenceSteps steps) => (steps & (FenceSteps.RecordToken | FenceSteps.LockRow)) != FenceSteps.None;
 
     private static bool MayWrite(CommandFacts facts) => facts.Effect is SqlEffect.Write or SqlEffect.RawQuery or SqlEffect.RawWrite;
 

@@ -57,16 +57,39 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task Changes_that_are_left_unsaved_fail_the_commit()
+    public async Task Handler_that_leaves_changes_unsaved_commits_and_only_their_later_save_is_rejected()
     {
-        await ShouldRefuseAsync(() => RunAsync(async _ =>
+        await RunAsync(async _ =>
         {
             await BuyAsync(Db);
             (await Db.Products.FindAsync(Id))!.Stock--;
-        }), "unsaved changes in ShopDb: Product is Modified");
+        });
 
-        await Db.SaveChangesAsync();
-        await StockShouldBeAsync(100);
+        await ShouldRefuseAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
+        await ShouldRefuseAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
+        await StockShouldBeAsync(99);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Entity_can_be_saved_again_after_the_unsaved_changes_of_a_handler_are_discarded(bool clearsTracker)
+    {
+        Product product = null!;
+        await RunAsync(async _ =>
+        {
+            product = (await Db.Products.FindAsync(Id))!;
+            product.Stock = 0;
+        });
+
+        if (clearsTracker)
+            Db.ChangeTracker.Clear();
+        else
+            await Db.Entry(product).ReloadAsync();
+        product.Stock = 7;
+        await Db.Update(product).Context.SaveChangesAsync();
+
+        await StockShouldBeAsync(7);
     }
 
     [Fact]

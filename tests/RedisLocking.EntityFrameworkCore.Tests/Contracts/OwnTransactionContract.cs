@@ -97,14 +97,20 @@ public abstract class OwnTransactionContract(Databases databases, Provider provi
     }
 
     [Fact]
-    public async Task An_entity_that_was_saved_after_a_rollback_is_no_longer_given_up() => await ShouldRefuseAsync(() => RunAsync(async _ =>
+    public async Task Unsaved_change_after_a_rollback_and_a_save_makes_the_next_save_fail()
     {
-        var product = await Db.Products.FindAsync(Id);
-        await using (await Db.Database.BeginTransactionAsync())
-            product!.Stock = 0;
-        await Db.SaveChangesAsync();
-        product.Stock = 1;
-    }), "unsaved changes");
+        await RunAsync(async _ =>
+        {
+            var product = await Db.Products.FindAsync(Id);
+            await using (await Db.Database.BeginTransactionAsync())
+                product!.Stock = 0;
+            await Db.SaveChangesAsync();
+            product.Stock = 1;
+        });
+
+        await ShouldRefuseAsync(() => Db.SaveChangesAsync(), "unsaved changes");
+        await StockShouldBeAsync(0);
+    }
 
     [Fact]
     public async Task A_commit_inside_the_handler_waits_for_the_fenced_one()

@@ -81,7 +81,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
         rules.StoppedHolders.ShouldBeGreaterThanOrEqualTo(count / 4);
     }
 
-    private static int Number(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : usual;
+    internal static int Number(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : usual;
 }
 
 [Tier.Unit]

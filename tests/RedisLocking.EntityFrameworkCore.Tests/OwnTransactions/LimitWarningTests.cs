@@ -1,5 +1,4 @@
 using System.Transactions;
-using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
 using IsolationLevel = System.Data.IsolationLevel;
 
@@ -97,23 +96,6 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Theory]
-    [InlineData("VACUUM products")]
-    [InlineData("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")]
-    public async Task A_statement_that_comes_too_late_for_another_reason_is_not_blamed_on_the_fence(string sql)
-    {
-        Start();
-
-        var failure = await Should.ThrowAsync<PostgresException>(() => LockedAsync(async () =>
-        {
-            await using var transaction = await Db.Database.BeginTransactionAsync();
-            await Db.Products.CountAsync();
-            await Db.Database.ExecuteSqlRawAsync(sql);
-        }));
-
-        (failure.SqlState, Log.CountEvent(118)).ShouldBe(("25001", 0));
-    }
-
-    [Theory]
     [InlineData(null)]
     [InlineData(IsolationLevel.RepeatableRead)]
     public async Task Reads_of_two_contexts_under_a_read_lock_are_reported(IsolationLevel? level)
@@ -165,44 +147,6 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         Log.CountEvent(116).ShouldBe(0);
 
         async Task ReadTwiceAsync() => (await Db.Products.CountAsync()).ShouldBe(await Db.Products.CountAsync());
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_isolation_level_that_is_set_after_the_query_of_the_fence_is_reported(bool isLate)
-    {
-        Start();
-
-        var failure = await Record.ExceptionAsync(() => LockedAsync(async () =>
-        {
-            await using var transaction = await Db.Database.BeginTransactionAsync(isLate ? IsolationLevel.ReadCommitted : IsolationLevel.Serializable);
-            await using var command = transaction.GetDbTransaction().Connection!.CreateCommand();
-            command.CommandText = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
-            if (await Record.ExceptionAsync(() => command.ExecuteNonQueryAsync()) is { } cause)
-                throw new InvalidOperationException("A repository wraps the error.", cause);
-        }));
-
-        (failure is not null, Log.CountEvent(118)).ShouldBe((isLate, isLate ? 1 : 0));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_claim_that_gets_no_second_connection_is_reported(bool queriesFirst)
-    {
-        var small = Database with { ConnectionString = $"{Database.ConnectionString};Maximum Pool Size=1;Timeout={(queriesFirst ? 60 : 5)}" };
-        Start(database: small);
-
-        var failure = await Record.ExceptionAsync(() => LockedAsync(async () =>
-        {
-            await (queriesFirst ? Db.Products.CountAsync() : Task.CompletedTask);
-            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
-            await Own(small.NewShop()).Products.CountAsync();
-            await Db.Products.CountAsync();
-        }));
-
-        (failure is null, Log.CountEvent(119)).ShouldBe((queriesFirst, queriesFirst ? 0 : 1));
     }
 
     private void ShouldExplain(string remedy) => (Log.CountEvent(115), Log.Count(remedy)).ShouldBe((1, 1));

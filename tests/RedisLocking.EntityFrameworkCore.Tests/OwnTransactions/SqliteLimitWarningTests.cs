@@ -22,23 +22,6 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_command_inside_the_loop_over_a_write_is_reported(bool isStreamed)
-    {
-        Start();
-
-        await LockedAsync(async () =>
-        {
-            var sold = Db.Products.FromSql($"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING *").AsNoTracking().AsAsyncEnumerable();
-            await foreach (var product in isStreamed ? sold : (await sold.ToListAsync()).ToAsyncEnumerable())
-                await NewContext().Products.CountAsync();
-        });
-
-        Log.CountEvent(117).ShouldBe(isStreamed ? 1 : 0);
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
     public async Task A_wait_that_fails_while_the_transaction_keeps_another_lock_is_reported(bool hasTransaction)
     {
         Start();

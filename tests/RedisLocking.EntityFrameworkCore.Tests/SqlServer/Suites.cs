@@ -18,6 +18,10 @@ public sealed class SqlServerEarlyEndTests(Databases databases) : EarlyEndContra
 
 [Trait("Category", "Databases")]
 [Tier.System]
+public sealed class SqlServerGuaranteeTests(Databases databases) : GuaranteeContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
 public sealed class SqlServerHandlerTests(Databases databases) : HandlerContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]

@@ -4,9 +4,10 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 {
     public DbSet<Product> Products => Set<Product>();
 
-    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    protected override void OnModelCreating(ModelBuilder modelBuilder) => MapProducts(modelBuilder.AddLockingTables());
+
+    internal static void MapProducts(ModelBuilder modelBuilder)
     {
-        modelBuilder.AddLockingTables();
         modelBuilder.Entity<Product>().ToTable("products").Property(product => product.Stock).HasColumnName("stock");
         modelBuilder.Entity<Product>().Property(product => product.Id).HasColumnName("id").ValueGeneratedNever();
     }

@@ -1,0 +1,194 @@
+using System.Transactions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
+
+/// <summary>Runs a <see cref="Purchase"/> one step at a time.</summary>
+internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
+{
+    public const int ProductId = 1, OtherProductId = 2;
+    public const string LockName = "product";
+
+    private TaskCompletionSource _isPaused = NewSignal(), _mayContinue = NewSignal();
+    private Task _run = Task.CompletedTask;
+    private IServiceProvider _scope = null!;
+
+    public string NextStep { get; private set; } = "";
+
+    public bool IsAboutToLock => NextStep == "lock";
+
+    public bool HasLocked { get; private set; }
+
+    public bool HoldsLock => server.Locks.Held.Count > 0;
+
+    public bool IsInTransaction { get; private set; }
+
+    public bool IsDone => _run.IsCompleted;
+
+    public Exception? Failure { get; private set; }
+
+    private ShopDb Db => _scope.GetRequiredService<ShopDb>();
+
+    public Task StartAsync()
+    {
+        _run = OutsideOfTheFlow.RunAsync(async () => Failure = await Record.ExceptionAsync(RunAsync));
+        return Task.WhenAny(_isPaused.Task, _run);
+    }
+
+    public Task StepAsync()
+    {
+        var current = _mayContinue;
+        _isPaused = NewSignal();
+        _mayContinue = NewSignal();
+        var paused = _isPaused.Task;
+        current.SetResult();
+        return Task.WhenAny(paused, _run);
+    }
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private static Task<int> ReadStockAsync(IQueryable<Product> products) =>
+        products.Where(product => product.Id == ProductId).Select(product => product.Stock).SingleAsync();
+
+    private Task PauseBeforeAsync(string step)
+    {
+        NextStep = step;
+        var resumed = _mayContinue.Task;
+        _isPaused.SetResult();
+        return resumed;
+    }
+
+    private async Task RunAsync()
+    {
+        await using var scope = server.Services.CreateAsyncScope();
+        _scope = scope.ServiceProvider;
+        await InTransactionAsync(purchase.BeginsBeforeLock, async () =>
+        {
+            if (purchase.ReadsBeforeLock)
+            {
+                await PauseBeforeAsync("read before the lock");
+                await Db.Products.AnyAsync(product => product.Id == OtherProductId);
+            }
+
+            await PauseBeforeAsync("lock");
+            HasLocked = true;
+            await _scope.GetRequiredService<IMessageLocks>().RunAsync(new Buy(), _scope, _ => HandleAsync());
+            if (purchase.Write == WriteStyle.SaveAfterHandler)
+            {
+                await PauseBeforeAsync("save");
+                await Db.SaveChangesAsync();
+            }
+        });
+    }
+
+    private async Task HandleAsync()
+    {
+        await InTransactionAsync(!purchase.BeginsBeforeLock, async () =>
+        {
+            await PauseBeforeAsync("read");
+            var stock = await ReadAsync(purchase.Read);
+            await PauseBeforeAsync("write");
+            await WriteAsync(stock - 1);
+        });
+        if (purchase.ReadAfterCommit is { } style)
+        {
+            await PauseBeforeAsync("read again");
+            await ReadAgainAsync(style);
+        }
+    }
+
+    private async Task ReadAgainAsync(ReadStyle style)
+    {
+        try
+        {
+            await ReadAsync(style);
+        }
+        catch (Exception failure) when (style == ReadStyle.FromSql && !IsInTransaction && Outcome.Causes(failure).Any(Drivers.IsLockTimeout))
+        {
+            // A raw query locks the fence row, so it waits for a newer holder's open transaction. Only these test connections fail instead.
+        }
+    }
+
+    private async Task InTransactionAsync(bool applies, Func<Task> work)
+    {
+        if (!applies || purchase.Transaction == TransactionStyle.None)
+        {
+            await work();
+            return;
+        }
+
+        await PauseBeforeAsync("begin");
+        IsInTransaction = true;
+        try
+        {
+            using var scope = purchase.Transaction == TransactionStyle.Scope ? NewScope() : null;
+            await using var transaction = scope is null ? await Db.Database.BeginTransactionAsync(purchase.Isolation) : null;
+            await work();
+            await PauseBeforeAsync("commit");
+            scope?.Complete();
+            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        }
+        finally
+        {
+            IsInTransaction = false;
+        }
+    }
+
+    private TransactionScope NewScope() => new(
+        TransactionScopeOption.Required,
+        new TransactionOptions { IsolationLevel = Enum.Parse<IsolationLevel>(purchase.Isolation.ToString()) },
+        TransactionScopeAsyncFlowOption.Enabled);
+
+    private async Task<int> ReadAsync(ReadStyle style)
+    {
+        switch (style)
+        {
+            case ReadStyle.ScopedContext:
+                return await ReadStockAsync(Db.Products);
+            case ReadStyle.FromSql:
+                return await ReadStockAsync(Db.Products.FromSqlRaw("SELECT * FROM products"));
+            case ReadStyle.SecondFencedType:
+                return await ReadStockAsync(_scope.GetRequiredService<ModuleDb>().Products);
+            case ReadStyle.UnfencedType:
+                return await ReadStockAsync(_scope.GetRequiredService<ReportDb>().Products);
+            case ReadStyle.FactoryContext:
+                await using (var second = await _scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContextAsync())
+                    return await ReadStockAsync(second.Products);
+            default:
+                return await ReadOnSeparateConnectionAsync();
+        }
+    }
+
+    private async Task<int> ReadOnSeparateConnectionAsync()
+    {
+        await using var connection = Drivers.Connect(server.Database.Provider, Db.Database.GetConnectionString()!);
+        await connection.OpenAsync();
+        await RaceServer.PrepareAsync(connection);
+        await using var command = connection.CreateCommand();
+        command.CommandText = $"SELECT stock FROM products WHERE id = {ProductId}";
+        return Convert.ToInt32(await command.ExecuteScalarAsync());
+    }
+
+    private async Task WriteAsync(int stock)
+    {
+        switch (purchase.Write)
+        {
+            case WriteStyle.ExecuteUpdate:
+                await Db.Products.Where(product => product.Id == ProductId).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, stock));
+                return;
+            case WriteStyle.RawSql:
+                await Db.Database.ExecuteSqlAsync($"UPDATE products SET stock = {stock} WHERE id = {ProductId}");
+                return;
+        }
+
+        DbContext context = purchase.Write == WriteStyle.SecondFencedType ? _scope.GetRequiredService<ModuleDb>() : Db;
+        context.Update(new Product { Id = ProductId, Stock = stock });
+        if (purchase.Write == WriteStyle.SaveOfTwoRows)
+            context.Add(new Product { Id = orderId });
+        if (purchase.Write != WriteStyle.SaveAfterHandler)
+            await context.SaveChangesAsync();
+    }
+
+    [Locked(LockName)]
+    private sealed record Buy;
+}

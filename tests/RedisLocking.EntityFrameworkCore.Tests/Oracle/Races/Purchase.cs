@@ -1,0 +1,62 @@
+using System.Data;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
+
+internal enum TransactionStyle
+{
+    None,
+    Context,
+    Scope,
+}
+
+/// <summary>How a request reads the stock.</summary>
+internal enum ReadStyle
+{
+    ScopedContext,
+    FromSql,
+    FactoryContext,
+    SecondFencedType,
+
+    // These two need RecordTokenOnAcquire.
+    UnfencedType,
+    SeparateConnection,
+}
+
+/// <summary>How a request writes the stock.</summary>
+internal enum WriteStyle
+{
+    Save,
+    SaveOfTwoRows,
+    ExecuteUpdate,
+    RawSql,
+    SecondFencedType,
+
+    /// <summary>The handler only attaches its change, and the code around it saves.</summary>
+    SaveAfterHandler,
+}
+
+/// <summary>A locked request that reads the stock and writes it back decremented, so any overlap with another request loses an update.</summary>
+internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
+{
+    public TransactionStyle Transaction { get; init; }
+
+    public IsolationLevel Isolation { get; init; }
+
+    public bool BeginsBeforeLock { get; init; }
+
+    public bool ReadsBeforeLock { get; init; }
+
+    public ReadStyle? ReadAfterCommit { get; init; }
+
+    public bool UsesUnfencedReader => Read >= ReadStyle.UnfencedType;
+
+    /// <summary>Whether its transaction has a snapshot from before the lock. That is the only generated case outside of the guarantee.</summary>
+    public bool HasOldSnapshot(Provider provider) => BeginsBeforeLock && ReadsBeforeLock && provider switch
+    {
+        Provider.PostgreSql => Isolation is IsolationLevel.RepeatableRead or IsolationLevel.Serializable,
+        Provider.Sqlite => false,
+
+        // MySqlConnector ignores the isolation level of a scope.
+        _ => Transaction == TransactionStyle.Scope || Isolation is IsolationLevel.RepeatableRead or IsolationLevel.Unspecified,
+    };
+}

@@ -1,0 +1,58 @@
+using System.Data;
+using CsCheck;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
+
+/// <summary>Two purchases of one product in two processes. The first one acquires the lock first.</summary>
+/// <param name="First">The request with the older fencing token.</param>
+/// <param name="Second">The request with the newer fencing token.</param>
+/// <param name="LeaseExpires">Whether the second request can acquire the lock while the first one still runs.</param>
+/// <param name="RecordsOnAcquire">The value of <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/>.</param>
+/// <param name="Schedule">Each bit selects the request that performs the next step.</param>
+internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, bool RecordsOnAcquire, uint Schedule)
+{
+    public bool FenceRowExists { get; init; }
+
+    public static Race Generate(Provider provider, int seed)
+    {
+        // The first numbers of neighboring states are similar.
+        var dice = new PCG(3, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15));
+        var first = GeneratePurchase(provider, dice);
+        var second = GeneratePurchase(provider, dice);
+        var recordsOnAcquire = first.UsesUnfencedReader || second.UsesUnfencedReader || dice.Next(8) == 0;
+        return new Race(first, second, LeaseExpires: dice.Next(3) > 0, recordsOnAcquire, Schedule: dice.Next()) { FenceRowExists = dice.Next(2) == 0 };
+    }
+
+    public bool IsWithinGuarantee(Provider provider) => !First.HasOldSnapshot(provider) && !Second.HasOldSnapshot(provider);
+
+    private static Purchase GeneratePurchase(Provider provider, PCG dice)
+    {
+        var isSqlite = provider == Provider.Sqlite;
+        var transaction = Pick(TransactionStyle.None, TransactionStyle.Context, isSqlite ? TransactionStyle.None : TransactionStyle.Scope);
+        var beginsBeforeLock = transaction != TransactionStyle.None && dice.Next(2) == 0;
+        var write = Pick(Enum.GetValues<WriteStyle>());
+
+        // These combinations would write outside of the request's transaction.
+        var bypassesTransaction = write switch
+        {
+            WriteStyle.SecondFencedType => transaction == TransactionStyle.Context,
+            WriteStyle.SaveAfterHandler => transaction != TransactionStyle.None && !beginsBeforeLock,
+            _ => false,
+        };
+        var read = Pick([ReadStyle.ScopedContext, ReadStyle.ScopedContext, .. Enum.GetValues<ReadStyle>()]);
+        return new Purchase(read, bypassesTransaction ? WriteStyle.Save : write)
+        {
+            Transaction = transaction,
+            Isolation = isSqlite ? IsolationLevel.Unspecified : PickIsolation(transaction),
+            BeginsBeforeLock = beginsBeforeLock,
+            ReadsBeforeLock = dice.Next(2) == 0,
+            ReadAfterCommit = dice.Next(3) == 0 ? null : Pick(ReadStyle.ScopedContext, ReadStyle.FromSql, ReadStyle.FactoryContext, ReadStyle.SecondFencedType),
+        };
+
+        IsolationLevel PickIsolation(TransactionStyle style) => Pick(
+            IsolationLevel.ReadCommitted, IsolationLevel.RepeatableRead, IsolationLevel.Serializable,
+            style == TransactionStyle.Context ? IsolationLevel.Unspecified : IsolationLevel.ReadCommitted);
+
+        T Pick<T>(params T[] choices) => choices[dice.Next((uint)choices.Length)];
+    }
+}

@@ -1,0 +1,174 @@
+using System.Data.Common;
+using RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
+
+/// <summary>
+/// Runs races and checks the guarantee of docs/entity-framework.md:
+/// <list type="number">
+/// <item>Within the guarantee, the stock decreases by exactly the number of successful requests, and no warning is logged.</item>
+/// <item>Within the guarantee, a request fails only if its lease has expired, or if it would have waited for the other request.</item>
+/// <item>Outside of the guarantee, warning 122 is logged. An update is lost only after a commit that can't update the fence row.</item>
+/// </list>
+/// </summary>
+internal sealed class RaceRunner : IAsyncDisposable
+{
+    private const int FullStock = 100, StatementFailed = 115, SnapshotBeforeLock = 122;
+
+    // Clocks that start at the same time share their tokens, so no other test may start at these times. The later clock gives the newer tokens.
+    private readonly TestLocks _olderLocks = new(new ManualTime(new DateTimeOffset(2035, 1, 1, 0, 0, 0, TimeSpan.Zero)));
+    private readonly TestLocks _newerLocks = new(new ManualTime(new DateTimeOffset(2036, 1, 1, 0, 0, 0, TimeSpan.Zero)));
+    private readonly Dictionary<(TestLocks, bool RecordsOnAcquire), RaceServer> _servers = [];
+    private readonly TestDatabase _database;
+    private readonly ShopDb _observer;
+
+    private RaceRunner(TestDatabase database)
+    {
+        _database = database;
+        _observer = database.NewShop();
+    }
+
+    public int WithinGuarantee { get; private set; }
+
+    public int RejectedHolders { get; private set; }
+
+    public int RejectedSnapshots { get; private set; }
+
+    public int LostWithWarning { get; private set; }
+
+    public static async Task<RaceRunner> StartAsync(Databases databases, Provider provider)
+    {
+        var runner = new RaceRunner(await databases.NewAsync(provider));
+        await runner._observer.Database.EnsureCreatedAsync();
+        await runner._observer.Database.OpenConnectionAsync();
+        MomentWatcher.SkipDisk(runner._observer.Database.GetDbConnection());
+        return runner;
+    }
+
+    /// <summary>Returns a description of the first rule that the race violates, or null.</summary>
+    public async Task<string?> CheckAsync(Race race)
+    {
+        if (race.IsWithinGuarantee(_database.Provider))
+            return await CheckWithinGuaranteeAsync(race);
+
+        // A process logs each warning only once.
+        await using var older = new RaceServer(_olderLocks, _database, race.RecordsOnAcquire);
+        await using var newer = new RaceServer(_newerLocks, _database, race.RecordsOnAcquire);
+        var result = await RunAsync(race, older, newer);
+        RejectedSnapshots += HasSqlState(result.Second, "40001") ? 1 : 0;
+        if (result.LostUpdates == 0)
+            return null;
+
+        LostWithWarning++;
+        if (!newer.Warnings.Contains(SnapshotBeforeLock))
+            return $"An update is lost without a warning. {result}";
+        return result.LostUpdates > 0 && MayLeaveRowUnchanged(race) ? null : $"An old snapshot has passed the fence. {result}";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var owned in (IAsyncDisposable[])[.. _servers.Values, _olderLocks, _newerLocks, _observer])
+            await owned.DisposeAsync();
+    }
+
+    private static bool HasSqlState(Exception? failure, string state) =>
+        Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: var actual } && actual == state);
+
+    private static bool WouldHaveWaited(Exception? failure) => Outcome.Causes(failure).Any(Drivers.IsLockTimeout);
+
+    // The cases that docs/entity-framework-details.md lists under "Snapshots from before the lock".
+    private bool MayLeaveRowUnchanged(Race race)
+    {
+        var first = race.First;
+        var isSerializableOnPostgreSql = _database.Provider == Provider.PostgreSql && first.Isolation == System.Data.IsolationLevel.Serializable;
+        var recordsOutsideOfSnapshot = _database.IsMySql
+            && race.Second is { Transaction: TransactionStyle.Context, Read: ReadStyle.FactoryContext or ReadStyle.SecondFencedType };
+        return first.Transaction == TransactionStyle.Scope || isSerializableOnPostgreSql || recordsOutsideOfSnapshot;
+    }
+
+    private async Task<string?> CheckWithinGuaranteeAsync(Race race)
+    {
+        WithinGuarantee++;
+        RaceServer[] servers = [GetServer(_olderLocks, race), GetServer(_newerLocks, race)];
+        var loggedBefore = Array.ConvertAll(servers, server => server.Warnings.Count);
+        var result = await RunAsync(race, servers[0], servers[1]);
+        if (result.LostUpdates != 0)
+            return $"The stock doesn't match the successful requests. {result}";
+
+        // At REPEATABLE READ and above, the database reports a newer holder or an overlap as a serialization failure.
+        Exception?[] failures = [result.First, result.Second];
+        var databaseErrors = Array.FindAll(failures, failure => WouldHaveWaited(failure) || (result.HasOverlapped && HasSqlState(failure, "40001")));
+        var isFirstRejected = result is { HasOverlapped: true, First: LockLostException };
+        RejectedHolders += isFirstRejected ? 1 : 0;
+        if (failures.Count(failure => failure is not null) > databaseErrors.Length + (isFirstRejected ? 1 : 0))
+            return $"A request has failed without a reason. {result}";
+
+        // Warning 115 only explains a database error.
+        var warnings = servers.SelectMany((server, index) => server.Warnings.Skip(loggedBefore[index]))
+            .Where(id => id != StatementFailed || databaseErrors.Length == 0).ToList();
+        return warnings.Count == 0 ? null : $"It logs the warnings {string.Join(", ", warnings)}. {result}";
+    }
+
+    private RaceServer GetServer(TestLocks locks, Race race)
+    {
+        var key = (locks, race.RecordsOnAcquire);
+        if (!_servers.TryGetValue(key, out var server))
+            _servers[key] = server = new RaceServer(locks, _database, race.RecordsOnAcquire);
+        return server;
+    }
+
+    private async Task<RaceResult> RunAsync(Race race, RaceServer older, RaceServer newer)
+    {
+        await ResetAsync(race);
+        var first = new Buyer(race.First, older, orderId: 3);
+        var second = new Buyer(race.Second, newer, orderId: 4);
+        await first.StartAsync();
+        await second.StartAsync();
+
+        List<string> steps = [];
+        var hasOverlapped = false;
+        while (!first.IsDone || !second.IsDone)
+        {
+            var next = SelectNext(race, first, second, steps.Count);
+            hasOverlapped |= next == second && second.IsAboutToLock && (first.HoldsLock || !(first.HasLocked || first.IsDone));
+            steps.Add($"{(next == first ? "first" : "second")}: {next.NextStep}");
+            await next.StepAsync();
+        }
+
+        var stock = await _observer.Products.Where(product => product.Id == Buyer.ProductId).Select(product => product.Stock).SingleAsync();
+        var successes = (first.Failure is null ? 1 : 0) + (second.Failure is null ? 1 : 0);
+        return new RaceResult(first.Failure, second.Failure, LostUpdates: stock - (FullStock - successes), hasOverlapped, steps);
+    }
+
+    private Buyer SelectNext(Race race, Buyer first, Buyer second, int step)
+    {
+        if (first.IsDone || second.IsDone)
+            return first.IsDone ? second : first;
+
+        // SQLite has one writer, and its driver would wait for it. If that writer needs the lock, the other lease eventually expires.
+        if (_database.Provider == Provider.Sqlite && (first.IsInTransaction || second.IsInTransaction))
+            return first.IsInTransaction ? first : second;
+
+        var secondMustWait = second.IsAboutToLock && (!first.HasLocked || (first.HoldsLock && !race.LeaseExpires));
+        var prefersSecond = ((race.Schedule >> step) & 1) == 1;
+        return prefersSecond && !secondMustWait ? second : first;
+    }
+
+    private Task<int> ResetAsync(Race race)
+    {
+        var fenceRow = $"INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES ('{Buyer.LockName}', 1, 'old', '2020-01-01');";
+        var sql = "DELETE FROM lock_fence; DELETE FROM products; "
+            + $"INSERT INTO products (id, stock) VALUES ({Buyer.ProductId}, {FullStock}), ({Buyer.OtherProductId}, 0); {(race.FenceRowExists ? fenceRow : "")}";
+        return _observer.Database.ExecuteSqlRawAsync(sql);
+    }
+
+    private sealed record RaceResult(Exception? First, Exception? Second, int LostUpdates, bool HasOverlapped, List<string> Steps)
+    {
+        public override string ToString() =>
+            $"Lost updates: {LostUpdates}.\nSteps: {string.Join(", ", Steps)}\nFirst: {Describe(First)}\nSecond: {Describe(Second)}";
+
+        private static string Describe(Exception? failure) => failure is null ? "succeeded" : Outcome.Describe(failure);
+    }
+}

@@ -1,0 +1,68 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.Logging;
+using RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+using RedisLocking.Testing;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
+
+/// <summary>One process with two fenced context types and one unfenced type. Its statements fail instead of waiting, so no result depends on time.</summary>
+internal sealed class RaceServer : IAsyncDisposable
+{
+    private readonly WarningLog _log = new();
+
+    public RaceServer(TestLocks locks, TestDatabase database, bool recordsOnAcquire)
+    {
+        Locks = locks;
+        Database = database.Provider == Provider.PostgreSql
+            ? database with { ConnectionString = $"{database.ConnectionString};Options=-c lock_timeout=1" }
+            : database;
+        Services = new ServiceCollection().AddSingleton<ILoggerFactory>(_log).AddLogging().AddTestLocking(locks)
+            .AddDbContextFactory<ShopDb>(Configure).AddDbContext<ModuleDb>(Configure).AddDbContext<ReportDb>(Configure)
+            .AddFencing<ShopDb>(options =>
+            {
+                options.GuardOwnTransactions = true;
+                options.RecordTokenOnAcquire = recordsOnAcquire;
+            })
+            .AddFencing<ModuleDb>(options => options.GuardOwnTransactions = true)
+            .BuildServiceProvider(validateScopes: true);
+    }
+
+    public ServiceProvider Services { get; }
+
+    public TestLocks Locks { get; }
+
+    public TestDatabase Database { get; }
+
+    /// <inheritdoc cref="Server.Warnings"/>
+    public IReadOnlyCollection<int> Warnings => _log.Ids;
+
+    public ValueTask DisposeAsync() => Services.DisposeAsync();
+
+    /// <summary>Applies the settings that a connection string can't contain.</summary>
+    public static async Task PrepareAsync(DbConnection connection)
+    {
+        MomentWatcher.SkipDisk(connection);
+        if (connection is not MySqlConnector.MySqlConnection)
+            return;
+
+        await using var command = connection.CreateCommand();
+        command.CommandText = Drivers.NeverWait(Provider.MySqlConnector);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    private void Configure(DbContextOptionsBuilder options)
+    {
+        Database.Configure(options);
+        if (Database.Provider != Provider.PostgreSql)
+            options.AddInterceptors(ConnectionSettings.Instance);
+    }
+
+    private sealed class ConnectionSettings : IDbConnectionInterceptor
+    {
+        public static ConnectionSettings Instance { get; } = new();
+
+        public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
+            PrepareAsync(connection);
+    }
+}

@@ -1,0 +1,267 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>The guarantee of <c>AddFence</c> for multiple contexts, pending changes, and reads after the commit.</summary>
+public abstract class GuaranteeContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+{
+    private ModuleDb Module => Scope.GetRequiredService<ModuleDb>();
+
+    private FakeLease Previous => new(Held.Name, Held.FencingToken.Value - 1);
+
+    [Theory]
+    [InlineData("second context")]
+    [InlineData("FromSql")]
+    [InlineData("connection")]
+    public async Task Read_after_the_commit_succeeds_although_a_newer_holder_has_written(string reader)
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await BuyAsync(Db);
+            await BuyElsewhereAsync(Later);
+
+            (await ReadStockAsync(reader)).ShouldBe(98);
+            await Should.ThrowAsync<LockLostException>(() => BuyInBulkAsync(Db));
+        });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task First_read_of_a_superseded_holder_is_rejected()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => Db.Products.CountAsync());
+        });
+    }
+
+    [Fact]
+    public async Task Changes_of_a_context_that_has_sent_no_command_hold_the_lock_until_they_are_saved()
+    {
+        Start();
+
+        await LockedAsync(() => Task.FromResult(Db.Update(new Product { Id = Id, Stock = 7 })));
+
+        (await IsFreeAsync()).ShouldBeFalse();
+        await Db.SaveChangesAsync();
+        (await IsFreeAsync()).ShouldBeTrue();
+        Log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Changes_from_before_the_lock_do_not_hold_it_if_the_handler_ignores_the_context()
+    {
+        Start();
+        Db.Add(new Product { Id = -Id });
+
+        await LockedAsync(() => Task.CompletedTask);
+
+        (await IsFreeAsync()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Save_after_a_caught_duplicate_key_is_not_reported_as_a_second_commit()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            Db.Add(new Product { Id = Id });
+            await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
+            Db.ChangeTracker.Clear();
+            await BuyAsync(Db);
+        });
+
+        Log.CountEvent(109).ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task RecordTokenOnAcquire_rejects_the_previous_holder_before_the_handler_uses_a_context(bool recordsOnAcquire)
+    {
+        StartModules(recordsOnAcquire);
+
+        await LockedAsync(async () =>
+        {
+            var failure = await Record.ExceptionAsync(() => BuyElsewhereAsync(Previous));
+            (failure is LockLostException).ShouldBe(recordsOnAcquire);
+        });
+
+        Log.CountEvent(111).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task RecordTokenOnAcquire_supports_concurrent_messages_in_one_scope()
+    {
+        StartModules(recordsOnAcquire: true);
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => LockedAsync(() => Task.CompletedTask, new Sell(NewId()))));
+
+        Log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Two_modules_in_one_fenced_transaction_store_nothing_if_the_holder_is_paused_between_their_saves()
+    {
+        StartModules(recordsOnAcquire: false);
+
+        await Should.ThrowAsync<LockLostException>(() => SignAsync(pause: () => Locks.Lose()));
+        await StockShouldBeAsync(100);
+        StartModules(recordsOnAcquire: false);
+        await SignAsync(pause: null);
+
+        await StockShouldBeAsync(99);
+        (await Db.Products.CountAsync(product => product.Id == -Id)).ShouldBe(1);
+        Log.Lines.ShouldBeEmpty();
+
+        // The recipe of docs/entity-framework.md.
+        Task SignAsync(Action? pause) => LockedAsync(
+            async () =>
+            {
+                Module.Database.SetDbConnection(Db.Database.GetDbConnection());
+                await using var joined = await Module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
+                await BuyAsync(Db);
+                pause?.Invoke();
+                Module.Add(new Product { Id = -Id });
+                await Module.SaveChangesAsync();
+            },
+            new FencedSell(Id));
+    }
+
+    [Fact]
+    public async Task Second_module_that_has_not_joined_the_fenced_transaction_cannot_write()
+    {
+        StartModules(recordsOnAcquire: false);
+
+        await ShouldRefuseAsync(
+            () => LockedAsync(() => Module.Add(new Product { Id = -Id }).Context.SaveChangesAsync(), new FencedSell(Id)),
+            "ModuleDb cannot write or begin a transaction inside a handler that is fenced with ShopDb");
+    }
+
+    private void StartModules(bool recordsOnAcquire) => Scope = Own(Build(new ServiceCollection()
+        .AddSingleton<ILoggerFactory>(Log)
+        .AddSingleton<TimeProvider>(Time)
+        .AddTestLocking()
+        .AddDbContext<ShopDb>(Database.Configure)
+        .AddDbContext<ModuleDb>(Database.Configure)
+        .AddFencing<ModuleDb>(options => options.GuardOwnTransactions = true)
+        .AddFencing<ShopDb>(options =>
+        {
+            options.GuardOwnTransactions = true;
+            options.RecordTokenOnAcquire = recordsOnAcquire;
+        })).CreateAsyncScope()).ServiceProvider;
+
+    private async Task<int> ReadStockAsync(string reader)
+    {
+        if (reader == "connection")
+            return await ReadAsDapperAsync(Db.Database.GetDbConnection());
+
+        var products = reader == "FromSql" ? Db.Products.FromSqlRaw("SELECT * FROM products") : NewContext().Products;
+        return (await products.AsNoTracking().SingleAsync(product => product.Id == Id)).Stock;
+    }
+
+    private async Task<int> ReadAsDapperAsync(DbConnection connection)
+    {
+        await connection.OpenAsync();
+        await using var command = TestDatabase.Command(Db, $"SELECT stock FROM products WHERE id = {Id}");
+        var stock = await command.ExecuteScalarAsync();
+        await connection.CloseAsync();
+        return Convert.ToInt32(stock);
+    }
+}
+
+[Tier.Unit]
+public sealed class SqliteGuaranteeTests(Databases databases) : GuaranteeContract(databases, Provider.Sqlite);
+
+[Tier.System]
+public sealed class MySqlConnectorGuaranteeTests(Databases databases) : GuaranteeContract(databases, Provider.MySqlConnector);
+
+[Tier.System]
+public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeContract(databases, Provider.PostgreSql)
+{
+    [Fact]
+    public async Task Two_modules_store_nothing_if_the_idle_limit_lets_the_next_holder_in_between_their_saves()
+    {
+        Start(idleLimit: TimeSpan.FromSeconds(2));
+        var module = Own(new ModuleDb(Database.Options<ModuleDb>().UseFencing().Options));
+
+        await Should.ThrowAsync<Exception>(() => LockedAsync(
+            async () =>
+            {
+                module.Database.SetDbConnection(Db.Database.GetDbConnection());
+                await using var joined = await module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
+                await BuyAsync(Db);
+                await BuyElsewhereAsync(Later);
+                module.Add(new Product { Id = -Id });
+                await module.SaveChangesAsync();
+            },
+            new FencedSell(Id)));
+
+        await StockShouldBeAsync(99);
+        (await NewContext().Products.AnyAsync(product => product.Id == -Id)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Save_after_a_failed_deferred_constraint_is_not_reported_as_a_second_commit()
+    {
+        await TestDatabase.ScalarAsync(Db, $"ALTER TABLE products ADD CONSTRAINT sole{Id} EXCLUDE (stock WITH =) WHERE (stock < 0) INITIALLY DEFERRED");
+        Start();
+        await Db.Add(new Product { Id = -Id, Stock = -1 }).Context.SaveChangesAsync();
+
+        await LockedAsync(async () =>
+        {
+            Db.Add(new Product { Id = -NewId(), Stock = -1 });
+            await Should.ThrowAsync<Exception>(() => Db.SaveChangesAsync());
+            Db.ChangeTracker.Clear();
+            await BuyAsync(Db);
+        });
+
+        Log.CountEvent(109).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Function_that_writes_in_a_query_after_the_commit_is_rejected_after_a_newer_holder()
+    {
+        await TestDatabase.ScalarAsync(
+            Db, "CREATE OR REPLACE FUNCTION buy(int) RETURNS int LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = $1 RETURNING 1'");
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await BuyAsync(Db);
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.SqlQuery<int>($"SELECT buy({Id}) AS \"Value\"").SingleAsync());
+        });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task HiLo_value_generator_is_not_reported_as_direct_use_of_the_connection()
+    {
+        await TestDatabase.ScalarAsync(Db, "CREATE SEQUENCE IF NOT EXISTS ids INCREMENT 10");
+        Scope = Own(Build(new ServiceCollection().AddSingleton<ILoggerFactory>(Log).AddInMemoryLocking().AddDbContext<HiLoDb>(Database.Configure)
+            .AddFencing<HiLoDb>(options => options.GuardOwnTransactions = true)).CreateAsyncScope()).ServiceProvider;
+        var product = new Product();
+
+        await LockedAsync(() => Scope.GetRequiredService<HiLoDb>().AddAsync(product).AsTask());
+
+        product.Id.ShouldBePositive();
+        Log.CountEvent(111).ShouldBe(0);
+    }
+
+    private sealed class HiLoDb(DbContextOptions<HiLoDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            NpgsqlPropertyBuilderExtensions.UseHiLo(modelBuilder.AddLockingTables().Entity<Product>().Property(product => product.Id), "ids");
+    }
+}

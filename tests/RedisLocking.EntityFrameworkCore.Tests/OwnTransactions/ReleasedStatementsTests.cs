@@ -1,0 +1,88 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>A process of version 0.5.0 and a current process fence each other through one row. The statements are copied from that version.</summary>
+public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string record, string check) : LockedShopTest(databases, provider)
+{
+    [Fact]
+    public async Task Released_holder_is_rejected_after_a_current_holder_has_read_and_can_commit_before_that()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            var older = Held.FencingToken.Value - 1;
+            (await RunReleasedAsync(record, older)).ShouldBeTrue();
+            (await RunReleasedAsync(check, older)).ShouldBeTrue();
+
+            await BuyAsync(Db);
+
+            (await RunReleasedAsync(check, older)).ShouldBeFalse();
+            (await RunReleasedAsync(record, older)).ShouldBeFalse();
+        });
+    }
+
+    [Fact]
+    public async Task Current_holder_is_rejected_after_a_released_holder_has_recorded_its_token()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await BuyAsync(Db);
+            (await RunReleasedAsync(record, Later.Token)).ShouldBeTrue();
+
+            await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
+
+            (await RunReleasedAsync(check, Later.Token)).ShouldBeTrue();
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    /// <summary>Returns whether the statements have accepted the lease.</summary>
+    private async Task<bool> RunReleasedAsync(string statements, long token)
+    {
+        await using var db = Database.NewShop();
+        var sql = statements.Replace("@resource", $"'product:{Id}'").Replace("@token", $"{token}").Replace("@lease_id", "'released'");
+        return await TestDatabase.ScalarAsync(db, sql) is not null;
+    }
+}
+
+[Tier.System]
+public sealed class PostgreSqlReleasedStatementsTests(Databases databases) : ReleasedStatementsTests(
+    databases,
+    Provider.PostgreSql,
+    """
+    INSERT INTO lock_fence AS fence (resource, token, lease_id) VALUES (@resource, @token, @lease_id)
+    ON CONFLICT (resource) DO UPDATE SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = now()
+    WHERE fence.token < excluded.token OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
+    RETURNING token
+    """,
+    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id FOR SHARE");
+
+[Tier.System]
+public sealed class MySqlConnectorReleasedStatementsTests(Databases databases) : ReleasedStatementsTests(
+    databases,
+    Provider.MySqlConnector,
+    """
+    INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES (@resource, @token, @lease_id, UTC_TIMESTAMP(6))
+    ON DUPLICATE KEY UPDATE token = token;
+    SELECT guarded_at <=> (SELECT guarded_at FROM lock_fence AS seen WHERE seen.resource = @resource)
+    FROM lock_fence WHERE resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id)) FOR UPDATE;
+    UPDATE lock_fence SET token = @token, lease_id = @lease_id, guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)
+    WHERE resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id));
+    COMMIT
+    """,
+    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id LOCK IN SHARE MODE");
+
+[Tier.Unit]
+public sealed class SqliteReleasedStatementsTests(Databases databases) : ReleasedStatementsTests(
+    databases,
+    Provider.Sqlite,
+    """
+    INSERT INTO lock_fence AS fence (resource, token, lease_id, guarded_at) VALUES (@resource, @token, @lease_id, strftime('%Y-%m-%d %H:%M:%f', 'now'))
+    ON CONFLICT (resource) DO UPDATE SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = excluded.guarded_at
+    WHERE fence.token < excluded.token OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
+    RETURNING token
+    """,
+    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id");

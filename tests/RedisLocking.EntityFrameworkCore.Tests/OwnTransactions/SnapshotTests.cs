@@ -1,0 +1,123 @@
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.TestSupport;
+using IsolationLevel = System.Data.IsolationLevel;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>A commit that writes updates the fence row, so that an older snapshot fails. That update must not block the same request.</summary>
+public abstract class SnapshotTests(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+{
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Snapshot_from_between_the_first_read_and_the_commit_of_the_previous_holder_fails(bool hasTransaction, bool usesRawSql)
+    {
+        Start();
+        var waiting = NewContext();
+        await LockedAsync(async () =>
+        {
+            await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
+            await Db.Products.CountAsync();
+            await OutsideOfTheFlow.RunAsync(async () =>
+            {
+                await waiting.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+                return await waiting.Products.CountAsync();
+            });
+            await (usesRawSql ? BuyInSqlAsync(Db) : BuyAsync(Db));
+            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        });
+
+        var failure = await Should.ThrowAsync<Exception>(() => LockedAsync(() => BuyAsync(waiting)));
+
+        failure.GetBaseException().ShouldBeAssignableTo<DbException>().ShouldNotBeNull().SqlState.ShouldBe("40001");
+        Log.CountEvent(122).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(IsolationLevel.RepeatableRead, true, 1)]
+    [InlineData(IsolationLevel.RepeatableRead, false, 0)]
+    [InlineData(IsolationLevel.ReadCommitted, true, 0)]
+    public async Task Only_a_snapshot_from_before_the_lock_is_reported(IsolationLevel level, bool readsBeforeLock, int warnings)
+    {
+        Start();
+        await using var transaction = await Db.Database.BeginTransactionAsync(level);
+        if (readsBeforeLock)
+            await Db.Products.CountAsync();
+
+        await LockedAsync(() => BuyAsync(Db));
+        await LockedAsync(() => BuyAsync(Db));
+        await transaction.CommitAsync();
+
+        Log.CountEvent(122).ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task Commit_of_a_second_context_does_not_fail_the_open_snapshot_of_the_same_request()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+            await BuyAsync(Db);
+            await NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync();
+            await transaction.CommitAsync();
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task Interceptor_can_write_through_a_second_context_between_the_check_and_the_commit()
+    {
+        Start();
+        var audit = new BeforeCommit(() => NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+        var db = Own(new ShopDb(new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>()).AddInterceptors(audit).Options));
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            await BuyAsync(db);
+            await transaction.CommitAsync();
+        });
+
+        await StockShouldBeAsync(99);
+        (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeTrue();
+    }
+
+    private sealed class BeforeCommit(Func<Task> work) : IDbTransactionInterceptor
+    {
+        public async ValueTask<InterceptionResult> TransactionCommittingAsync(
+            DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
+        {
+            await work();
+            return result;
+        }
+    }
+}
+
+[Tier.System]
+public sealed class PostgreSqlSnapshotTests(Databases databases) : SnapshotTests(databases, Provider.PostgreSql);
+
+[Tier.System]
+public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotTests(databases, Provider.MySqlConnector)
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Read_committed_scope_is_reported_only_if_XA_gives_it_a_snapshot(bool usesXa)
+    {
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};UseXaTransactions={usesXa}" });
+        var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
+        using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
+        await Db.Products.CountAsync();
+        await OutsideOfTheFlow.RunAsync(() => Own(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+
+        await LockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBe(!usesXa));
+
+        Log.CountEvent(122).ShouldBe(usesXa ? 1 : 0);
+    }
+}

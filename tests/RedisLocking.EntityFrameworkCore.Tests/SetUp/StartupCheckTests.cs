@@ -1,0 +1,170 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.EntityFrameworkCore.SetUp;
+using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
+
+/// <summary>Each precondition of the fence is reported once at startup, and the remedies of its message remove the report.</summary>
+[Tier.Unit]
+public sealed class StartupCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
+{
+    private const int OtherConnectionsEvent = 121;
+
+    private int Reports => Log.Lines.Count - Log.CountEvent(OtherConnectionsEvent);
+
+    [Fact]
+    public async Task Application_with_one_context_gets_no_warning()
+    {
+        await CheckAsync(Fence<ShopDb>(NewServices()));
+
+        Reports.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Unfenced_context_on_the_same_database_is_reported_once_for_multiple_fences()
+    {
+        await CheckAsync(Fence<ModuleDb>(Fence<ShopDb>(NewServices())).AddDbContext<ReportDb>(Database.Configure));
+
+        (Reports, Log.CountEvent(123), Log.Count("ReportDb isn't fenced")).ShouldBe((1, 1, 1));
+        Log.Count($"{typeof(ShopDb).Assembly.GetName().Name} uses").ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData("other database")]
+    [InlineData("other provider")]
+    [InlineData("suppressed")]
+    [InlineData("base class")]
+    public async Task Context_that_needs_no_fence_is_not_reported(string reason)
+    {
+        var services = Fence<ShopDb>(NewServices(), options => _ = reason == "suppressed" ? options.SuppressStartupWarnings<ReportDb>() : options);
+        _ = reason switch
+        {
+            "other database" => services.AddDbContext<ReportDb>(options => options.UseSqlite("Data Source=reports.db")),
+            "other provider" => services.AddDbContext<ReportDb>(options => options.UseInMemoryDatabase("reports")),
+            "base class" => services.AddScoped<DbContext>(scope => scope.GetRequiredService<ShopDb>()),
+            _ => services.AddDbContext<ReportDb>(Database.Configure),
+        };
+
+        await CheckAsync(services);
+
+        Reports.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Separate_fence_tables_are_reported_unless_both_contexts_record_on_acquire(bool recordsOnAcquire, int warnings)
+    {
+        var services = Fence<ShopDb>(NewServices(), options => options.RecordTokenOnAcquire = recordsOnAcquire);
+
+        await CheckAsync(Fence<OtherTableDb>(services, options => options.RecordTokenOnAcquire = recordsOnAcquire));
+
+        Log.CountEvent(124).ShouldBe(warnings);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Constructor_without_options_is_reported_unless_suppressed(bool isSuppressed, int warnings)
+    {
+        await CheckAsync(Fence<ScaffoldedDb>(NewServices(), options => _ = isSuppressed ? options.SuppressStartupWarnings<ScaffoldedDb>() : options));
+
+        (Reports, Log.CountEvent(125)).ShouldBe((warnings, warnings));
+    }
+
+    [Fact]
+    public async Task Missing_fence_table_is_reported_with_its_remedy_and_not_by_the_cleanup()
+    {
+        var provider = await CheckAsync(Fence<OtherTableDb>(NewServices()));
+
+        (await CleanUpAsync(provider)).ShouldBe(0);
+        (Reports, Log.CountEvent(127), Log.Count("Add a migration to OtherTableDb")).ShouldBe((1, 1, 1));
+    }
+
+    [Fact]
+    public async Task Context_that_needs_a_tenant_gets_no_warning_from_the_checks_or_the_cleanup()
+    {
+        var provider = await CheckAsync(NewServices().AddDbContext<ShopDb>().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true));
+
+        (await CleanUpAsync(provider)).ShouldBe(0);
+        Reports.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Fenced_handler_with_a_transient_context_is_reported_and_each_save_is_fenced()
+    {
+        var provider = Build(NewServices().AddDbContext<ShopDb>(Database.Configure, ServiceLifetime.Transient)
+            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true));
+        Fenced.CheckSetUp(provider);
+        Scope = Own(provider.CreateAsyncScope()).ServiceProvider;
+
+        await LockedAsync(
+            async () =>
+            {
+                await BuyAsync(Db);
+                await BuyElsewhereAsync(Later);
+                await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
+            },
+            new FencedSell(Id));
+
+        await StockShouldBeAsync(98);
+        Log.CountEvent(126).ShouldBe(1);
+    }
+
+    [Fact]
+    public void RecordTokenOnAcquire_without_GuardOwnTransactions_throws() =>
+        Should.Throw<InvalidOperationException>(() => new ServiceCollection().AddFencing<ShopDb>(options => options.RecordTokenOnAcquire = true))
+            .Message.ShouldContain("requires GuardOwnTransactions");
+
+    [Theory]
+    [InlineData("NpgsqlConnection", true)]
+    [InlineData("DbDataSource.OpenConnection", true)]
+    [InlineData("SqlConnection", false)]
+    [InlineData("SqliteConnection", false)]
+    public void Only_a_driver_for_the_fenced_database_is_reported(string opener, bool isReported) =>
+        OtherConnections.CanReach(opener, SqlFenceDialect.PostgreSql).ShouldBe(isReported);
+
+    private static async Task<long> CleanUpAsync(ServiceProvider provider)
+    {
+        await using var scope = provider.CreateAsyncScope();
+        return await new OldRowCleanup(provider.GetRequiredService<FencingRegistration>()).RunAsync(scope.ServiceProvider, new(), CancellationToken.None);
+    }
+
+    private IServiceCollection NewServices() => new ServiceCollection().AddSingleton<ILoggerFactory>(Log).AddInMemoryLocking();
+
+    private IServiceCollection Fence<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
+        where TContext : DbContext =>
+        services.AddDbContext<TContext>(Database.Configure).AddFencing<TContext>(options =>
+        {
+            options.GuardOwnTransactions = true;
+            configure?.Invoke(options);
+        });
+
+    private async Task<ServiceProvider> CheckAsync(IServiceCollection services)
+    {
+        var provider = Build(services);
+        var checks = provider.GetRequiredService<StartupChecks>();
+        checks.CheckAutomaticFences();
+        await checks.CheckFenceTablesAsync(CancellationToken.None);
+        return provider;
+    }
+
+    private sealed class OtherTableDb(DbContextOptions<OtherTableDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables(fenceTable: "other_fence");
+    }
+
+    private sealed class ScaffoldedDb : DbContext
+    {
+        public ScaffoldedDb()
+        {
+        }
+
+        public ScaffoldedDb(DbContextOptions<ScaffoldedDb> options)
+            : base(options)
+        {
+        }
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables();
+    }
+}
