@@ -1,0 +1,49 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.Repository.Tests.Snippets;
+
+/// <summary>The examples of multiple EF Core contexts on one database.</summary>
+internal static class MultipleContexts
+{
+    public static void AddReadContext(WebApplicationBuilder builder)
+    {
+        #region ef-read-context
+        builder.AddFence<ContractsDb>(options =>
+        {
+            options.RecordTokenOnAcquire = true;
+            options.SuppressStartupWarnings<ReportsDb>();   // ReportsDb never writes under a lock
+        });
+        #endregion
+    }
+
+    public static void MapModules(WebApplication app)
+    {
+        #region ef-two-modules
+        app.MapPost("/contracts/{id}/sign", [Locked("contract:{id}"), Fenced<ContractsDb>] async (int id, ContractsDb contracts, PassesDb passes) =>
+        {
+            passes.Database.SetDbConnection(contracts.Database.GetDbConnection());
+            await using var joined = await passes.Database.UseTransactionAsync(contracts.Database.CurrentTransaction!.GetDbTransaction());
+
+            await SignContractAsync(contracts, id);
+            await RegisterPassAsync(passes, id);   // or publish an event whose handler runs in the same scope
+        });
+        #endregion
+    }
+
+    private static Task<int> SignContractAsync(ContractsDb contracts, int id) => contracts.Add(new Contract(id)).Context.SaveChangesAsync();
+
+    private static Task<int> RegisterPassAsync(PassesDb passes, int id) => passes.Add(new Pass(id)).Context.SaveChangesAsync();
+
+    private sealed record Contract(int Id);
+
+    private sealed record Pass(int Id);
+
+    private sealed class ContractsDb(DbContextOptions<ContractsDb> options) : DbContext(options);
+
+    private sealed class PassesDb(DbContextOptions<PassesDb> options) : DbContext(options);
+
+    private sealed class ReportsDb(DbContextOptions<ReportsDb> options) : DbContext(options);
+}
