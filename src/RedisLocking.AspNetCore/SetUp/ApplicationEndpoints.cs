@@ -49,7 +49,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         _replaced.Clear();
     }
 
-    /// <summary>Finds the endpoint that runs the same handler with <see cref="MinimalApiFilter"/>. Returns null if there's none, or if it's ambiguous.</summary>
+    /// <summary>Finds the endpoint that runs the same handler with <see cref="MinimalApiFilter"/>. Returns null unless there's exactly one.</summary>
     public Endpoint? FindWithFilter(Endpoint endpoint)
     {
         if (MinimalApiFilter.Find(endpoint) is not null && !_branchCopies.Contains(endpoint))

@@ -41,7 +41,7 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
         }
     }
 
-    /// <summary>Determines whether the source is one of ASP.NET Core's internal sources for minimal APIs and groups. Other sources cache their endpoints.</summary>
+    /// <summary>Determines whether this is ASP.NET Core's internal source for minimal APIs or for a group. Other sources cache their endpoints.</summary>
     public static bool CanWrap(EndpointDataSource source) => source.GetType() is { IsVisible: false } type && type.Assembly == typeof(RouteEndpoint).Assembly;
 
     public override IChangeToken GetChangeToken() => _source.GetChangeToken();

@@ -42,7 +42,8 @@ public sealed class StartTests
 
     [Fact]
     public async Task An_unknown_policy_stops_the_start() =>
-        (await StartFailureAsync(new LockedAttribute("a") { Policy = "pateint" })).ShouldContain("There is no lock policy 'pateint'. Use one of the registered policies ('patient')");
+        (await StartFailureAsync(new LockedAttribute("a") { Policy = "pateint" }))
+            .ShouldContain("There is no lock policy 'pateint'. Use one of the registered policies ('patient')");
 
     [Fact]
     public async Task A_ttl_that_is_out_of_its_range_stops_the_start() =>
