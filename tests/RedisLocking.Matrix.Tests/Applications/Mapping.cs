@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using System.Reflection;
 using FastEndpoints;
 using Microsoft.AspNetCore.Builder;
@@ -20,6 +22,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
 
     public void Apply(WebApplication app)
     {
+        app.Use(ReceiveWholeBodyAsync);
         app.UseRequestDecompression();
         if (_application.Hosting is Hosting.Blazor)
             app.UseAntiforgery();
@@ -32,6 +35,16 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
             app.UseMvc(AddMvcRoutes);
         else
             MapEndpoints(app);
+    }
+
+    // Even without RedisLocking, an MVC result sees the action's AsyncLocal values only if model binding completes synchronously.
+    // That must not depend on how quickly the body arrives. The new stream isn't seekable, like the body of a server.
+    private static async Task ReceiveWholeBodyAsync(HttpContext context, RequestDelegate next)
+    {
+        using var received = new MemoryStream();
+        await context.Request.Body.CopyToAsync(received, context.RequestAborted);
+        context.Request.Body = PipeReader.Create(new ReadOnlySequence<byte>(received.ToArray())).AsStream();
+        await next(context);
     }
 
     private void AddMvcRoutes(IRouteBuilder routes)
