@@ -21,7 +21,7 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         if (FindMistake(endpoint) is { } mistake)
             return _ => throw new InvalidOperationException(mistake);
 
-        var fenced = new FencedEndpoint(endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointLocks.Route(endpoint), run);
+        var fenced = new FencedEndpoint(endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointNames.GetMethodsAndRoute(endpoint), run);
         return context => requests.RunAsync(context, fenced);
     }
 
