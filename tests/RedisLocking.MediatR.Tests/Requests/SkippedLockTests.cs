@@ -53,6 +53,16 @@ public sealed class SkippedLockTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_request_that_skips_two_templates_is_counted_once_and_logs_both_placeholders()
+    {
+        await _app.Sender.Send(new Transfer(null, null));
+
+        _counted.ShouldBe(["1 {From}"]);
+        _log.Count("{From}").ShouldBe(1);
+        _log.Count("{To}").ShouldBe(1);
+    }
+
+    [Fact]
     public async Task A_request_that_fails_or_has_all_values_is_not_reported_as_skipping_a_lock()
     {
         await _app.Sender.Send(new Transfer("a", "b"));

@@ -36,14 +36,20 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     /// <summary>Counts a message that succeeded without one of its locks, and logs a warning once for each placeholder.</summary>
     /// <remarks>If the placeholder is wrong, no message ever acquires that lock.</remarks>
-    public void ReportSkippedLock(LockPlaceholder missing)
+    public void ReportSkippedLocks(IReadOnlyList<MissingValue> missingValues)
     {
         var messageType = settings.Type.FullName!;
-        MessageMetrics.CountSkippedLock(messageType, missing.Text);
+        MessageMetrics.CountSkippedLock(messageType, missingValues[0].Placeholder.Text);
 
         // Without AcceptsAny, the application has explicitly set WhenValueIsMissing to Proceed.
-        if (settings.Rules.AcceptsAny && _loggedPlaceholders.TryAdd(missing, true))
-            logger?.SucceededWithoutValue(messageType, missing.Text);
+        if (!settings.Rules.AcceptsAny)
+            return;
+
+        foreach (var (placeholder, _) in missingValues)
+        {
+            if (_loggedPlaceholders.TryAdd(placeholder, true))
+                logger?.SucceededWithoutValue(messageType, placeholder.Text);
+        }
     }
 
     /// <summary>Validates the fencing setup on first use. The startup check covers only MediatR requests, and runs only in a host.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
 
@@ -12,7 +13,7 @@ internal sealed class RunningMessage : RunningRequest
     private readonly object? _message;
     private readonly CancellationToken _caller;
     private CancellationTokenSource? _stop;
-    private LockPlaceholder? _missing;
+    private IReadOnlyList<MissingValue>? _missingValues;
     private bool _hasSucceeded;
 
     /// <param name="locks">The locks of its type.</param>
@@ -86,7 +87,7 @@ internal sealed class RunningMessage : RunningRequest
     private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? around)
     {
         var names = _message is null ? null : _locks.NamesOf(_message, Scope);
-        _missing = names?.Missing;
+        _missingValues = names?.MissingValues;
         if (names is not { All.Count: > 0 })
             return null;
 
@@ -154,8 +155,8 @@ internal sealed class RunningMessage : RunningRequest
     private void RecordSuccess()
     {
         _hasSucceeded = true;
-        if (_missing is not null)
-            _locks.ReportSkippedLock(_missing);
+        if (_missingValues is { Count: > 0 })
+            _locks.ReportSkippedLocks(_missingValues);
     }
 
     private async ValueTask<bool> MoveNextAsync<TItem>(IAsyncEnumerator<TItem> items)
