@@ -26,7 +26,7 @@ public sealed class AddMediatRLockingTests
 
     [Fact]
     public async Task Without_a_provider_the_request_fails_with_the_line_to_add() =>
-        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync("mediatr locking", ownPlace: false))).Message.ShouldContain("AddRedisLocking");
+        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync("mediatr locking", ownPlace: false))).Message.ShouldContain("AddRedisLocks");
 
     [Fact]
     public void A_provider_leaves_room_for_a_behavior_that_is_added_only_if_there_is_none()

@@ -57,7 +57,7 @@ public sealed class LockModeTests : IAsyncDisposable
         var refused = await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Browse(1, new ChangeShared(1))));
 
         refused.Name.ShouldBe(new LockName("catalog:1"));
-        refused.Message.ShouldContain($"Request {typeof(ChangeShared).FullName} cannot share that lease, because it needs the writer's lock");
+        refused.Message.ShouldContain($"Request {typeof(ChangeShared).FullName} cannot share that lease, because it needs the write lock");
     }
 
     [Fact]
