@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.DependencyInjection;
 
@@ -18,10 +19,25 @@ internal static class RecommendedEndpoints
         services.AddEndpointLocking();
         services.AddSingleton(new LockedServiceMethods(services));
 
-        // These come first, so that the application can change the defaults, and its handler of all exceptions does not make a conflict a 500.
+        // The defaults come first, so that the application can change them.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<IdempotencyOptions>>(
             new ConfigureOptions<IdempotencyOptions>(static options => options.DefaultPolicy = Idempotency)));
-        services.Insert(0, ServiceDescriptor.Singleton<IExceptionHandler, LockExceptionHandler>());
         services.AddSingleton<IStartupFilter, LockExceptionHandler>();
+        AddExceptionHandlerFirst(services);
+    }
+
+    // The handler comes first, so that the application's handler of all exceptions doesn't turn a conflict into a 500.
+    // It's registered when the host is built, because a TryAdd call of the application would otherwise do nothing.
+    private static void AddExceptionHandlerFirst(IServiceCollection services)
+    {
+        var registeredHandler = services.FirstOrDefault(static service =>
+            service.ServiceType == typeof(IExceptionHandler) && service.ImplementationType == typeof(LockExceptionHandler));
+        if (registeredHandler is not null)
+            services.Remove(registeredHandler);
+
+        var handler = ServiceDescriptor.Singleton<IExceptionHandler, LockExceptionHandler>();
+        var earlierServices = services.ToHashSet();
+        if (!HostBuildHook.TryDefer(services, () => HostBuildHook.InsertFirst(services, earlierServices, handler)))
+            services.Insert(0, handler);
     }
 }

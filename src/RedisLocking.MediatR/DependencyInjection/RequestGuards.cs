@@ -63,9 +63,8 @@ internal static class RequestGuards
     private static void AddOpenBehaviors(IServiceCollection services, HashSet<ServiceDescriptor> existing)
     {
         RemoveGuards(services, static _ => true);
-        var position = services.TakeWhile(service => !existing.Contains(service)).Count();
-        services.Insert(position, ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)));
-        services.Insert(position, ServiceDescriptor.Transient(typeof(IStreamPipelineBehavior<,>), typeof(OutermostStreamBehavior<,>)));
+        HostBuildHook.InsertFirst(services, existing, ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)));
+        HostBuildHook.InsertFirst(services, existing, ServiceDescriptor.Transient(typeof(IStreamPipelineBehavior<,>), typeof(OutermostStreamBehavior<,>)));
     }
 
     // A behavior class for one specific request has the same service type as the guard of that request.

@@ -19,8 +19,7 @@ internal static class AttributeGuards
     }
 
     /// <summary>Prepares the adapters for an <c>IHostBuilder</c>, which calls <see cref="AddAdapters"/> only while it builds the host.</summary>
-    public static void PrepareAdapters() =>
-        Type.GetType("RedisLocking.DependencyInjection.HostBuildHook, RedisLocking.MediatR")?.GetMethod("Subscribe")?.Invoke(null, null);
+    public static void PrepareAdapters() => HostBuildHook.Subscribe();
 
     /// <summary>Makes the attributes work in each adapter that is installed, in the recommended way.</summary>
     public static void AddAdapters(IServiceCollection services)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace RedisLocking.DependencyInjection;
+namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>Defers a registration until the host is built, which is after the application has registered its services.</summary>
 /// <remarks>
@@ -27,10 +27,7 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         Completed,
     }
 
-    /// <summary>
-    /// Starts to listen for the event. <c>AddRedisLocks</c> calls this method by name (<c>AttributeGuards</c>) for an <see cref="IHostBuilder"/>,
-    /// which raises the event before it registers any services.
-    /// </summary>
+    /// <summary>Starts to listen for the event. An <see cref="IHostBuilder"/> needs this call, because it raises the event before it registers services.</summary>
     public static void Subscribe() => _ = Subscription.Value;
 
     /// <summary>Returns false if the services don't belong to a host builder that is going to run the registration.</summary>
@@ -46,8 +43,19 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
             return false;
 
         Subscribe();
-        context.Properties[RegistrationKey] = registration;
+        context.Properties.TryGetValue(RegistrationKey, out var earlierRegistrations);
+        context.Properties[RegistrationKey] = (Action?)earlierRegistrations + registration;
         return true;
+    }
+
+    /// <summary>
+    /// Inserts a deferred registration where it would be if it had been inserted at the start of <paramref name="earlierServices"/>.
+    /// Only a service that the application has since inserted at the start precedes it.
+    /// </summary>
+    public static void InsertFirst(IServiceCollection services, HashSet<ServiceDescriptor> earlierServices, ServiceDescriptor descriptor)
+    {
+        var position = services.TakeWhile(service => !earlierServices.Contains(service)).Count();
+        services.Insert(position, descriptor);
     }
 
     public void OnNext(DiagnosticListener value)
