@@ -69,8 +69,13 @@ internal static class MalformedServers
 
     private static bool IsOption(string entry) => entry.IndexOf('=') > 0;
 
-    // The separator isn't a comma, as in "serviceName=main;password=secret".
-    private static bool HasMisplacedPassword(string option) => IndexOfPassword(option) > 0;
+    // Detects a separator other than a comma, as in "serviceName=main;password=secret". Options such as sentinelPassword are valid.
+    private static bool HasMisplacedPassword(string option)
+    {
+        var name = option[..option.IndexOf('=')].TrimEnd();
+        var isPasswordOption = name.EndsWith(PasswordKeyword, StringComparison.OrdinalIgnoreCase);
+        return !isPasswordOption && IndexOfPassword(option) > 0;
+    }
 
     private static string? RemovePassword(string? value) => value is not null && IndexOfPassword(value) is var index and >= 0 ? value[..index] : value;
 

@@ -66,6 +66,17 @@ public sealed class ConnectionStringTests
         ServersOf(text).ShouldBe(servers);
     }
 
-    // Port 0: the client takes the default.
+    // Only newer clients can parse sentinelPassword, so the test supplies the parsed options.
+    [Fact]
+    public void Sentinel_password_option_is_not_treated_as_a_misplaced_password()
+    {
+        var options = ConnectionString.Read("sentinel1,sentinel2,serviceName=main");
+
+        MalformedServers.Remove(options, "sentinel1,serviceName=main,sentinelPassword=secret,sentinel2").ShouldBeFalse();
+
+        options.EndPoints.Count.ShouldBe(2);
+    }
+
+    // Port 0 means that the client uses the default port.
     private static IEnumerable<string> ServersOf(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointText.Of);
 }
