@@ -68,7 +68,11 @@ internal sealed class SectionReader
 
     /// <summary>Finds the name that a key abbreviates, such as <c>KeyPrefix</c> for <c>Prefix</c>.</summary>
     private static string? FindFullName(string key, string[] names) =>
-        key.Length >= MinDistinctiveNameLength ? Array.Find(names, name => name.EndsWith(key, StringComparison.OrdinalIgnoreCase)) : null;
+        key.Length >= MinDistinctiveNameLength ? Array.Find(names, name => EndsWithWords(name, key)) : null;
+
+    // Only whole words match, so that an application's Locks section isn't mistaken for Deadlocks.
+    private static bool EndsWithWords(string name, string words) =>
+        name.EndsWith(words, StringComparison.OrdinalIgnoreCase) && char.IsUpper(name[^words.Length]);
 
     private void ReadNestedSection(IConfigurationSection section, IReadOnlyList<SettingDefinition> children)
     {

@@ -54,6 +54,16 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     }
 
     [Fact]
+    public async Task Application_subsection_named_Locks_logs_no_warning()
+    {
+        await using var host = new ConfiguredHost([Connection, "RedisLocking:Locks:Orders=30s"]);
+
+        host.GetProvider();
+
+        host.Log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Quoted_prefix_is_used_unchanged()
     {
         await using var host = new ConfiguredHost([Connection, "RedisLocking:KeyPrefix=\"shop\""]);
