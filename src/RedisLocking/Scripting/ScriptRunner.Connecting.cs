@@ -62,7 +62,8 @@ internal sealed partial class ScriptRunner
             }
             catch (TimeoutException error)
             {
-                var diagnosis = connection.Diagnosis ?? LastTransientError ?? ThreadPoolProbe.Starvation ?? "there is no connection to Redis yet";
+                var diagnosis = connection.Diagnosis ?? LastTransientError ?? ThreadPoolProbe.Starvation
+                    ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
                 throw new StoreFailure(diagnosis, mayHaveRun: false, error);
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))

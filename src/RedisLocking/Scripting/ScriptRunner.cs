@@ -268,7 +268,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     {
         await PauseAsync(change, deadline).ConfigureAwait(false);
         if (GetRemaining(deadline) <= MinAttemptTime)
-            throw new StoreFailure($"{reason}, for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
+            throw new StoreFailure($"{reason}; retried for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
     }
 
     private TimeSpan GetRemaining(TimeSpan deadline)
