@@ -9,16 +9,18 @@ namespace RedisLocking.Configuration;
 internal readonly record struct ClientCredentials(
     string? PasswordFile, Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient, Func<string, RedisLogin?>? FindReloadedLogin = null)
 {
-    /// <summary>Whether a new client may get other credentials than the last one.</summary>
+    /// <summary>Gets whether a new client might get different credentials than the previous one.</summary>
     public bool CanChange => !AreFromConnectionString || GetReloadedLogin() is not null;
 
     public bool AreFromConnectionString => PasswordFile is null && ConfigureClient is null;
 
-    /// <summary>Where the password comes from, for messages.</summary>
-    public string Source =>
-        ConfigureClient is not null ? nameof(ConfigureClient)
-        : PasswordFile is not null ? $"{nameof(PasswordFile)} '{PasswordFile}'"
-        : "the connection string";
+    /// <summary>Gets the source of the password, for use in messages.</summary>
+    public string Source => this switch
+    {
+        { ConfigureClient: not null } => nameof(ConfigureClient),
+        { PasswordFile: not null } => $"{nameof(PasswordFile)} '{PasswordFile}'",
+        _ => "the connection string",
+    };
 
     private string? OriginalConnectionString { get; init; }
 

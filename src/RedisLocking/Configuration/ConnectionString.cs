@@ -7,12 +7,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Configuration;
 
 /// <summary>
-/// Parses a connection string: either the form of StackExchange.Redis, <c>host:6379,password=…</c>, or a URL,
-/// <c>redis://user:password@host:6379/0</c>. No message repeats a part of it, because that part may be a password.
+/// Parses a connection string in the StackExchange.Redis format (<c>host:6379,password=…</c>) or as a URL
+/// (<c>redis://user:password@host:6379/0</c>). Error messages never include any part of the string, because it might be a password.
 /// </summary>
 internal static partial class ConnectionString
 {
-    /// <summary>The configuration key that ASP.NET Core and Aspire use for the connection string of an application's Redis.</summary>
+    /// <summary>The configuration key that ASP.NET Core and Aspire applications use for their Redis connection string.</summary>
     public const string ConfigurationKey = "ConnectionStrings:Redis";
 
     /// <summary>The supported formats, for messages.</summary>
@@ -26,7 +26,7 @@ internal static partial class ConnectionString
 
     /// <summary>Parses a connection string. Surrounding quotes and a byte order mark are ignored.</summary>
     /// <exception cref="FormatException">
-    /// The text is invalid or ambiguous. The message is the end of a sentence that begins with the name of the option.
+    /// The string is invalid or ambiguous. The message completes a sentence that starts with the name of the option.
     /// </exception>
     public static ParsedConnectionString Parse(string text)
     {
@@ -46,11 +46,16 @@ internal static partial class ConnectionString
     private static ParsedConnectionString ParseUrl(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Host.Length == 0)
-            throw new FormatException("it is not an address of the form 'redis://user:password@host:6379/0'. Write special characters of the password as in '%2C' for a comma.");
+        {
+            throw new FormatException(
+                "it is not an address of the form 'redis://user:password@host:6379/0'. "
+                + "Percent-encode special characters in the password, such as '%2C' for a comma.");
+        }
+
         if (address.Scheme is not ("redis" or "rediss"))
-            throw new FormatException("its address begins with neither 'redis://' nor 'rediss://', which is for TLS.");
+            throw new FormatException("its scheme must be 'redis://', or 'rediss://' for TLS.");
         if (address.Query.Length > 0 || address.Fragment.Length > 0)
-            throw new FormatException("its address continues after the database. For more settings, use the form 'host:6379,option=value'.");
+            throw new FormatException("its URL has a query or a fragment. To specify more settings, use the form 'host:6379,option=value'.");
 
         // In 'redis://host,password=a@b', the end of the password is parsed as the host.
         if (address.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase))
@@ -72,33 +77,45 @@ internal static partial class ConnectionString
     {
         "" or "/" => null,
         var path when int.TryParse(path[1..], NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
-        _ => throw new FormatException("the path of its address is not the number of a database, as in 'redis://host:6379/0'."),
+        _ => throw new FormatException("the path of its URL must be a database number, as in 'redis://host:6379/0'."),
     };
 
     /// <summary>
-    /// Parses the client's own form, but also accepts commas in the password. The client would regard the text after such
+    /// Parses the StackExchange.Redis format, but also accepts commas in the password. The client would treat the text after such
     /// a comma as a server, and connect to it.
     /// </summary>
     private static ParsedConnectionString ParseList(string text)
     {
         var parts = text.Split(',');
-        var at = Array.FindIndex(parts, static part => part.TrimStart().StartsWith(PasswordOption, StringComparison.OrdinalIgnoreCase));
-        if (at < 0)
+        var passwordAt = Array.FindIndex(parts, static part => part.TrimStart().StartsWith(PasswordOption, StringComparison.OrdinalIgnoreCase));
+        if (passwordAt < 0)
             return ParseWithClient(text);
 
-        var begin = parts[at].TrimStart()[PasswordOption.Length..];
-        var end = at + 1;
-        if (begin.StartsWith('"') && !begin.TrimEnd().EndsWith('"') && Array.FindIndex(parts, end, static part => part.TrimEnd().EndsWith('"')) is var last and > 0)
-            return ParseWithPassword(parts, at, last + 1, string.Join(',', [begin, .. parts[end..(last + 1)]]).TrimEnd()[1..^1]);
+        var passwordStart = parts[passwordAt].TrimStart()[PasswordOption.Length..];
+        var end = passwordAt + 1;
+        var hasOpenQuote = passwordStart.StartsWith('"') && !passwordStart.TrimEnd().EndsWith('"');
+        var closingQuoteAt = hasOpenQuote ? Array.FindIndex(parts, end, static part => part.TrimEnd().EndsWith('"')) : -1;
+        if (closingQuoteAt > 0)
+        {
+            var quotedPassword = string.Join(',', [passwordStart, .. parts[end..(closingQuoteAt + 1)]]).TrimEnd();
+            return ParseWithPassword(parts, passwordAt, closingQuoteAt + 1, quotedPassword[1..^1]);
+        }
 
+        // The parts up to the next option are either servers or the rest of the password.
         while (end < parts.Length && !parts[end].Contains('='))
             end++;
-        var behind = parts[(at + 1)..end].Select(part => part.Trim()).Where(part => part.Length > 0).ToList();
-        if (behind.TrueForAll(IsServer))
+        var followingParts = parts[(passwordAt + 1)..end].Select(part => part.Trim()).Where(part => part.Length > 0).ToList();
+        if (followingParts.TrueForAll(IsServer))
             return ParseWithClient(text);
-        if (behind.TrueForAll(static part => HostName().IsMatch(part) || IsServer(part)))
-            throw new FormatException("after the password comes a comma and what may be a server or the rest of the password. Write a password with a comma in quotes, 'host:6379,password=\"…\"', and a server with its port.");
-        return ParseWithPassword(parts, at, end, string.Join(',', [begin, .. parts[(at + 1)..end]]).TrimEnd());
+        if (followingParts.TrueForAll(static part => HostName().IsMatch(part) || IsServer(part)))
+        {
+            throw new FormatException(
+                "the text after the password's comma could be a server or the rest of the password. "
+                + "Write a password with a comma in quotes, 'host:6379,password=\"…\"', and a server with its port.");
+        }
+
+        var password = string.Join(',', [passwordStart, .. parts[(passwordAt + 1)..end]]).TrimEnd();
+        return ParseWithPassword(parts, passwordAt, end, password);
     }
 
     private static ParsedConnectionString ParseWithPassword(string[] parts, int passwordAt, int passwordEnd, string password)
@@ -111,7 +128,8 @@ internal static partial class ConnectionString
     private static ParsedConnectionString ParseWithClient(string text)
     {
         var options = ParseOrNull(text) ?? throw new FormatException(
-            "it is not of the form 'host:6379,option=value', or has an option or a value that the Redis client does not know. A password with a comma needs quotes: 'password=\"…\"'.");
+            "it is not of the form 'host:6379,option=value', or has an option or a value that the Redis client does not support. "
+            + "A password with a comma needs quotes: 'password=\"…\"'.");
         if (options.EndPoints.Count == 0)
             throw new FormatException($"it has no valid server address. Write {Formats}, and separate options with commas.");
 
@@ -119,7 +137,7 @@ internal static partial class ConnectionString
         return new(options, isMalformed);
     }
 
-    // The client's exception is not passed on, because it repeats the part that it could not read.
+    // The client's exception is discarded, because its message includes the part that couldn't be parsed.
     private static ConfigurationOptions? ParseOrNull(string text)
     {
         try
@@ -132,8 +150,9 @@ internal static partial class ConnectionString
         }
     }
 
-    // A host with a port, an IP address, or a Unix socket.
-    private static bool IsServer(string part) => HostAndPort().IsMatch(part) || IPAddress.TryParse(part, out _) || part.StartsWith("!/", StringComparison.Ordinal);
+    // Matches a host with a port, an IP address, or a Unix socket.
+    private static bool IsServer(string part) =>
+        HostAndPort().IsMatch(part) || IPAddress.TryParse(part, out _) || part.StartsWith("!/", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9+.-]*://", RegexOptions.NonBacktracking)]
     private static partial Regex Scheme();

@@ -3,7 +3,8 @@ namespace RedisLocking.Configuration;
 /// <summary>Checks a TTL against <see cref="RedisLockOptions.RestartHoldOff"/>, which must be at least as long.</summary>
 internal static class LongestTtl
 {
-    /// <param name="longest">The longest allowed TTL. Null allows any.</param>
+    /// <summary>Throws if the TTL exceeds the maximum.</summary>
+    /// <param name="longest">The maximum TTL, or null if there is no limit.</param>
     /// <param name="ttl">The requested TTL.</param>
     /// <param name="of">The subject of the message: "lock" or "a handle of lock".</param>
     /// <param name="name">The name of the lock.</param>
@@ -12,6 +13,11 @@ internal static class LongestTtl
     public static void ThrowIfExceeded(TimeSpan? longest, TimeSpan ttl, string of, LockName name, string parameter)
     {
         if (ttl > longest)
-            throw new ArgumentException($"The TTL of {of} '{name}' is {ttl}; it must be at most {nameof(RedisLockOptions.RestartHoldOff)}, {longest}: otherwise a server that has lost its data could grant the lock while it is still held.", parameter);
+        {
+            throw new ArgumentException(
+                $"The TTL of {of} '{name}' is {ttl}; it must be at most {nameof(RedisLockOptions.RestartHoldOff)}, {longest}: "
+                + "otherwise a server that has lost its data could grant the lock while it is still held.",
+                parameter);
+        }
     }
 }

@@ -1,13 +1,15 @@
 namespace RedisLocking.Configuration;
 
-/// <summary>Reads a password from a file. No message repeats the content.</summary>
+/// <summary>Reads a password from a file. Error messages never include the content of the file.</summary>
 internal static class PasswordFile
 {
-    // Far above the length of access tokens, which have a few thousand characters.
+    // This limit is far above the length of access tokens, which have a few thousand characters.
     private const int MostCharacters = 32 * 1024;
 
-    /// <summary>Reads the one line of the file. The path is opened each time, because Kubernetes updates a file by replacing a link.</summary>
-    /// <exception cref="FormatException">The file has no password. The message is the end of a sentence that begins with the name of the option.</exception>
+    /// <summary>Reads the file's only line. The path is opened on each call, because Kubernetes updates a file by replacing a link.</summary>
+    /// <exception cref="FormatException">
+    /// The file doesn't contain a valid password. The message completes a sentence that starts with the name of the option.
+    /// </exception>
     public static string Read(string path)
     {
         if (string.IsNullOrWhiteSpace(path))
@@ -19,10 +21,12 @@ internal static class PasswordFile
         var password = text.TrimEnd('\r', '\n');
         if (string.IsNullOrWhiteSpace(password))
             throw new FormatException($"the file '{path}' is empty; it must contain the password.");
-        return password.AsSpan().ContainsAny('\r', '\n') ? throw new FormatException($"the file '{path}' has several lines; it must contain only the password.") : password;
+        if (password.AsSpan().ContainsAny('\r', '\n'))
+            throw new FormatException($"the file '{path}' has multiple lines; it must contain only the password.");
+        return password;
     }
 
-    /// <summary>The message that <see cref="Read"/> would throw now. Null if the file has a password.</summary>
+    /// <summary>Returns the message of the exception that <see cref="Read"/> would throw, or null if the file contains a password.</summary>
     public static string? WhyUnusable(string path)
     {
         try
@@ -40,18 +44,21 @@ internal static class PasswordFile
     {
         try
         {
-            // On Windows, a file that is open could otherwise not be written or replaced. The reader follows a byte order mark.
+            // The sharing flags let other processes write or replace the open file on Windows. The reader detects a byte order mark.
             using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
             var text = new char[MostCharacters + 1];
             return new string(text, 0, reader.ReadBlock(text));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new FormatException(
-                error is FileNotFoundException or DirectoryNotFoundException ? $"the file '{path}' does not exist."
-                : Directory.Exists(path) ? $"'{path}' is a folder; it must be a file."
-                : $"the file '{path}' cannot be read ({error.Message.TrimEnd('.')}).",
-                error);
+            throw new FormatException(DescribeReadError(path, error), error);
         }
+    }
+
+    private static string DescribeReadError(string path, Exception error)
+    {
+        if (error is FileNotFoundException or DirectoryNotFoundException)
+            return $"the file '{path}' does not exist.";
+        return Directory.Exists(path) ? $"'{path}' is a folder; it must be a file." : $"the file '{path}' cannot be read ({error.Message.TrimEnd('.')}).";
     }
 }

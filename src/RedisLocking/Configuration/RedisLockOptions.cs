@@ -3,154 +3,174 @@ using StackExchange.Redis;
 
 namespace RedisLocking;
 
-/// <summary>Options for locks in Redis. They are checked when the application starts, and an error names the invalid option.</summary>
+/// <summary>Provides options for locks in Redis. The options are validated at startup, and each error message identifies the invalid option.</summary>
 public sealed class RedisLockOptions : IRedisOptions
 {
     /// <summary>
-    /// The Redis server, as a connection string of StackExchange.Redis (<c>host:6379,password=…,ssl=true</c>) or as a URL
-    /// (<c>redis://user:password@host:6379/0</c>, or <c>rediss://…</c> with TLS). With <c>serviceName=…</c>, the servers
-    /// are Sentinels: <c>sentinel1:26379,sentinel2:26379,serviceName=mymaster</c>. The provider then follows the primary
-    /// that they name, and uses the same password and TLS settings for both. For a Cluster, list some of its nodes.
+    /// Gets or sets the Redis server, as a StackExchange.Redis connection string (<c>host:6379,password=…,ssl=true</c>) or as a URL
+    /// (<c>redis://user:password@host:6379/0</c>, or <c>rediss://…</c> for TLS). With <c>serviceName=…</c>, the servers
+    /// are Sentinels: <c>sentinel1:26379,sentinel2:26379,serviceName=mymaster</c>. The provider then connects to the primary
+    /// that they report, and uses the same password and TLS settings for both. For a Redis Cluster, list some of its nodes.
     /// </summary>
     /// <value>
-    /// Default: null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else
-    /// <c>ConnectionStrings:Redis</c> in its configuration. If a connection is passed in, only <see cref="ReplicaAcks"/>
+    /// The default is null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else
+    /// <c>ConnectionStrings:Redis</c> from its configuration. If a connection is passed in, only <see cref="ReplicaAcks"/>
     /// uses this string.
     /// </value>
     public string? ConnectionString { get; set; }
 
     /// <summary>
-    /// A file that contains the Redis password, on one line. It is read again for each new client, and a client whose login
-    /// is refused is replaced, so the password can change while the application runs. It overrides a password in the
+    /// Gets or sets the path of a file that contains the Redis password on a single line. The file is read again for each new client, and a
+    /// client that fails to authenticate is replaced, so the password can change while the application runs. It overrides a password in the
     /// connection string.
     /// </summary>
-    /// <value>The path of a file that exists at the start. Default: null. It has no effect on a connection that is passed in.</value>
+    /// <value>The path of a file that exists at startup. The default is null. It has no effect on a connection that is passed in.</value>
     public string? PasswordFile { get; set; }
 
     /// <summary>
-    /// Configures each client that the provider creates, after the connection string and <see cref="PasswordFile"/> were
-    /// applied. Use it for access tokens and certificates. A client whose login is refused is replaced, and the callback
-    /// runs again for the new one: during an outage about once a second. Several calls can run at the same time. A call that
-    /// throws, or takes longer than <c>connectTimeout</c> (5 s unless the connection string sets it), is repeated later,
-    /// and locks throw <see cref="LockUnavailableException"/> while there is no client.
+    /// Gets or sets a callback that configures each client that the provider creates, after the connection string and <see cref="PasswordFile"/>
+    /// are applied. Use it for access tokens and certificates. A client that fails to authenticate is replaced, and the callback runs again for
+    /// the new client, about once per second during an outage. Multiple calls can run concurrently. If a call throws or exceeds
+    /// <c>connectTimeout</c> (5 s unless the connection string sets it), it's retried later. While there is no client, lock operations throw
+    /// <see cref="LockUnavailableException"/>.
     /// </summary>
     /// <value>
-    /// Default: null. The callback must not change the servers or the database. It has no effect on a connection that is
+    /// The default is null. The callback must not change the servers or the database. It has no effect on a connection that is
     /// passed in.
     /// </value>
     public Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient { get; set; }
 
     /// <summary>
-    /// The prefix of every key: the lock <c>order:42</c> has the key <c>locks:{order:42}</c>. Applications that share a
-    /// server but not their locks need different prefixes.
+    /// Gets or sets the prefix of every key. For example, the lock <c>order:42</c> has the key <c>locks:{order:42}</c>. Applications that
+    /// share a Redis server but not their locks need different prefixes.
     /// </summary>
-    /// <value>1 to 128 characters without braces and control characters. Default: <c>locks</c>.</value>
+    /// <value>From 1 to 128 characters, without braces or control characters. The default is <c>locks</c>.</value>
     public string KeyPrefix { get; set; } = "locks";
 
-    /// <summary>How long a lock outlives a crashed holder. A running holder renews it every third of this time, so the work may take longer.</summary>
-    /// <value>100 ms to 24 h. Default: 30 s. Ignored for locks with their own <see cref="LeaseOptions.Ttl"/>.</value>
+    /// <summary>
+    /// Gets or sets how long a lock outlives a crashed holder. A running holder renews its lease after each third of this time, so the work can
+    /// take longer.
+    /// </summary>
+    /// <value>From 100 ms to 24 hours. The default is 30 s. Ignored for locks that specify <see cref="LeaseOptions.Ttl"/>.</value>
     public TimeSpan Ttl { get; set; } = LeaseOptions.DefaultTtl;
 
-    /// <summary>How long a lease is renewed if its holder does not release it. After that the lease is lost.</summary>
-    /// <value>100 ms or more. Default: null, which means no limit. Ignored for locks with their own <see cref="LeaseOptions.MaxHold"/>.</value>
+    /// <summary>Gets or sets how long a lease is renewed if its holder doesn't release it. After this time, the lease is lost.</summary>
+    /// <value>100 ms or more. The default is null, which means no limit. Ignored for locks that specify <see cref="LeaseOptions.MaxHold"/>.</value>
     public TimeSpan? MaxHold { get; set; }
 
     /// <summary>
-    /// Whether disposing a lease sends the release without waiting for the answer, which saves a round trip. Another process may then
-    /// find the lock held for a moment longer. This provider never does, and closing it waits for the open releases.
+    /// Gets or sets whether disposing a lease sends the release without waiting for the reply, which saves a round trip. Another process might
+    /// then find the lock held for a moment longer. Callers of this provider never do, and disposing the provider waits for pending releases.
     /// </summary>
-    /// <value>Default: false. Ignored for locks with their own <see cref="LeaseOptions.ReleaseInBackground"/>.</value>
-    /// <remarks>A loss that only the answer reveals, such as a deleted key, is logged as a warning. <c>RunAsync</c> does not throw for it.</remarks>
+    /// <value>The default is false. Ignored for locks that specify <see cref="LeaseOptions.ReleaseInBackground"/>.</value>
+    /// <remarks>If only the reply reveals a loss, such as a deleted key, a warning is logged and <c>RunAsync</c> doesn't throw.</remarks>
     public bool ReleaseInBackground { get; set; }
 
     /// <summary>
-    /// How long one call to Redis may take, including reconnecting. After that, <see cref="LockUnavailableException"/> is thrown, unless the caller
-    /// still waits (<see cref="MaxOutage"/>).
+    /// Gets or sets the timeout of a single Redis operation, including the time to reconnect. When it elapses,
+    /// <see cref="LockUnavailableException"/> is thrown, unless the caller is still waiting for a lock (see <see cref="MaxOutage"/>).
     /// </summary>
-    /// <value>10 ms to 1 min. Default: 2 s. If you pass in your own connection, its <c>AsyncTimeout</c> must be longer than this.</value>
+    /// <value>From 10 ms to 1 minute. The default is 2 s. If you pass in a connection, its <c>AsyncTimeout</c> must be longer than this value.</value>
     public TimeSpan OperationDeadline { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a caller with a wait goes on waiting after an operation has failed, while Redis does not answer. After that, or at
-    /// the end of its wait, it gets <see cref="LockUnavailableException"/>.
+    /// Gets or sets how long a caller continues to wait for a lock after an operation fails because Redis is unavailable. When this time or the
+    /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown.
     /// </summary>
-    /// <value>0 (the first failed operation ends the wait) or more. Default: 15 s. Ignored until the provider has been connected once.</value>
+    /// <value>
+    /// Zero or more. With zero, the wait fails as soon as an operation fails. The default is 15 s. Ignored until the provider has connected once.
+    /// </value>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// How long a lock may pass from waiter to waiter inside this process, without a round trip, while another process
-    /// waits for it. After this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more. The time is measured from
-    /// when the last request that confirmed the lock was sent. If a round trip takes longer than this, each waiter needs a round trip.
+    /// Gets or sets how long a lock can pass between waiters in this process, without a round trip, while another process waits for it. After
+    /// this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more. The time is measured from when the last request
+    /// that confirmed the lock was sent. If a round trip takes longer than this, each waiter needs a round trip.
     /// </summary>
-    /// <value>0 (strict order between processes) to 10 s. Default: 2 ms.</value>
-    public TimeSpan LocalPassBudget { get; set => (field, IsBudgetChosen) = (value, true); } = TimeSpan.FromMilliseconds(2);
+    /// <value>From zero (strict order between processes) to 10 s. The default is 2 ms.</value>
+    public TimeSpan LocalPassBudget
+    {
+        get;
+        set
+        {
+            field = value;
+            IsBudgetChosen = true;
+        }
+    } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>
-    /// How long this process may keep a lock to serve the callers that were waiting when it got the lock, while another process waits. It
-    /// does so for at most 16 round trips, and Redis still confirms the lock within each <see cref="LocalPassBudget"/>. This makes a busy lock
-    /// faster if its work takes about as long as a round trip.
+    /// Gets or sets how long this process can keep a lock while another process waits, to serve the callers that were waiting when it acquired
+    /// the lock. A turn lasts at most 16 round trips, and Redis still confirms the lock within each <see cref="LocalPassBudget"/>. This
+    /// increases the throughput of a contended lock if its work takes about as long as a round trip.
     /// </summary>
     /// <value>
-    /// 0 to 10 s. Default: null, which means 25 ms with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and otherwise 0.
-    /// Ignored if <see cref="LocalPassBudget"/> is 0.
+    /// From zero to 10 s. The default is null, which means 25 ms with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and
+    /// otherwise zero. Ignored if <see cref="LocalPassBudget"/> is zero.
     /// </value>
     public TimeSpan? MaxTurn { get; set; }
 
-    /// <summary>How deadlocks are found and prevented.</summary>
+    /// <summary>Gets or sets the options for deadlock detection and prevention.</summary>
     /// <value>By default, a caller that holds locks searches for a deadlock after it has waited for 1 s.</value>
     public DeadlockOptions Deadlocks { get; set; } = new();
 
     /// <summary>
-    /// Whether to help developers find mistakes with locks. <see cref="LockHeldByFlowException"/> then says where the
-    /// lock was taken and where it was requested again. If two async flows take the same two locks in opposite orders,
-    /// one warning is logged, because they could deadlock. This option reads the call stack for every lock. When it is
-    /// off, it costs nothing.
+    /// Gets or sets whether additional diagnostics are enabled. <see cref="LockHeldByFlowException"/> then reports where the lock was acquired
+    /// and where it was requested again. If two async flows acquire the same two locks in opposite orders, a warning is logged once, because
+    /// they could deadlock. When enabled, this option reads the call stack for every acquisition. When disabled, it has no cost.
     /// </summary>
-    /// <value>Default: null. This turns it on if the host's environment is Development and the provider was registered in its services.</value>
+    /// <value>
+    /// The default is null, which enables the diagnostics if the provider is registered with a host whose environment is Development.
+    /// </value>
     public bool? DevelopmentHelp { get; set; }
 
     /// <summary>
-    /// The number of replicas that must acknowledge each grant within 50 ms. With fewer, the lock is released and the
-    /// call throws <see cref="LockUnavailableException"/>, which says how many did. An acknowledged grant survives a
-    /// failover to one of these replicas. This option needs a second connection, and one more round trip, which
-    /// concurrent grants share.
+    /// Gets or sets the number of replicas that must acknowledge each acquisition within 50 ms. If fewer do, the lock is released and the
+    /// call throws <see cref="LockUnavailableException"/>, whose message reports the number. An acknowledged lock survives a failover to one
+    /// of these replicas. This option requires a second connection and an additional round trip, which concurrent acquisitions share.
     /// </summary>
     /// <value>
-    /// 0 to 8. Default: 0, which waits for no replica. Requires <see cref="ConnectionString"/>, even if a connection is
-    /// passed in, and permission to use <c>WAIT</c>. It cannot be combined with <see cref="Quorum"/>.
+    /// From 0 to 8. The default is 0, which doesn't wait for replicas. Requires <see cref="ConnectionString"/>, even if a connection is
+    /// passed in, and permission to use <c>WAIT</c>. It can't be combined with <see cref="Quorum"/>.
     /// </value>
     public int ReplicaAcks { get; set; }
 
     /// <summary>
-    /// Independent servers, each in the form of <see cref="ConnectionString"/>. A majority of them must grant each lock.
-    /// They must not replicate each other.
+    /// Gets or sets a list of independent Redis servers, each in the format of <see cref="ConnectionString"/>. A majority of them must grant
+    /// each lock. They must not replicate each other.
     /// </summary>
-    /// <value>3, 5, 7 or 9 servers. Default: none, which keeps locks on one Redis.</value>
+    /// <value>3, 5, 7 or 9 servers. The default is an empty list, which stores the locks on a single Redis server.</value>
     public IList<string> Quorum { get; set; } = [];
 
     /// <summary>
-    /// How long a server grants no locks after it was started, emptied or promoted. The time starts when a process first
-    /// uses the server. It protects locks that the server no longer knows but whose holders still rely on them. No lock
-    /// or handle may have a longer TTL, and all processes that share the servers must use the same value. An unused
-    /// server waits too, unless you call <see cref="RedisLockProvider.InitializeAsync"/> or
-    /// <see cref="RedisQuorumLockProvider.InitializeAsync"/>.
+    /// Gets or sets how long a Redis server grants no locks after it was started, flushed or promoted. The time is measured from when a process
+    /// first uses the server. This delay protects locks that the server has lost but that their holders still rely on. No lock or handle can
+    /// have a longer TTL, and all processes that share the servers must use the same value. The delay also applies to a new server, unless
+    /// you call <see cref="RedisLockProvider.InitializeAsync"/> or <see cref="RedisQuorumLockProvider.InitializeAsync"/>.
     /// </summary>
     /// <value>
-    /// 1 s to 24 h, or 100 ms to 24 h with <see cref="Quorum"/>. Default: null, which means 1 min with
-    /// <see cref="Quorum"/>, and otherwise no waiting time.
+    /// From 1 s to 24 hours, or from 100 ms with <see cref="Quorum"/>. The default is null, which means 1 minute with
+    /// <see cref="Quorum"/>, and otherwise no delay.
     /// </value>
     public TimeSpan? RestartHoldOff { get; set; }
 
-    /// <summary>How long replicas may take to acknowledge a grant. Tests set it so that they do not depend on the speed of a machine.</summary>
+    /// <summary>Gets or sets the timeout for replica acknowledgments. Tests set it so that they don't depend on the speed of the machine.</summary>
     internal TimeSpan ReplicaTimeout { get; set; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Whether the user has set <see cref="LocalPassBudget"/>, and so may rely on it as the length of a turn.</summary>
+    /// <summary>Gets or sets whether the application set <see cref="LocalPassBudget"/>, and so might rely on it as the length of a turn.</summary>
     internal bool IsBudgetChosen { get; set; }
 
-    /// <summary>What applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
+    /// <summary>Gets or sets the turn length that applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
     internal TimeSpan DefaultMaxTurn { get; set; }
 
-    internal TimeSpan EffectiveMaxTurn => LocalPassBudget == TimeSpan.Zero ? TimeSpan.Zero : MaxTurn ?? (IsBudgetChosen ? TimeSpan.Zero : DefaultMaxTurn);
+    internal TimeSpan EffectiveMaxTurn
+    {
+        get
+        {
+            if (LocalPassBudget == TimeSpan.Zero)
+                return TimeSpan.Zero;
+            return MaxTurn ?? (IsBudgetChosen ? TimeSpan.Zero : DefaultMaxTurn);
+        }
+    }
 
     /// <inheritdoc cref="IRedisOptions.SettingWarnings"/>
     internal IReadOnlyList<string> SettingWarnings { get; set; } = [];

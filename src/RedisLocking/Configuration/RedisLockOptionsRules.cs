@@ -2,13 +2,13 @@ using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Configuration;
 
-/// <summary>Validates <see cref="RedisLockOptions"/>. Each message names the option.</summary>
+/// <summary>Validates <see cref="RedisLockOptions"/>. Each error message starts with the name of the option.</summary>
 internal static class RedisLockOptionsRules
 {
     private const int LongestPrefix = 128;
     private const int MostReplicas = 8;
 
-    // The duration of a claim: a lock that was handed off is kept at least this long, whatever its TTL.
+    // This is the handoff window. A lock that was handed off is reserved at least this long, regardless of its TTL.
     private static readonly TimeSpan LeastHoldOff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinDeadline = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPassBudget = TimeSpan.FromSeconds(10);
@@ -29,7 +29,7 @@ internal static class RedisLockOptionsRules
             broken.Add($"{nameof(options.LocalPassBudget)} is {options.LocalPassBudget}; it must be between 0 and 10 s.");
         if (options.MaxTurn < TimeSpan.Zero || options.MaxTurn > MaxPassBudget)
             broken.Add($"{nameof(options.MaxTurn)} is {options.MaxTurn}; it must be between 0 and 10 s.");
-        if (string.IsNullOrEmpty(options.KeyPrefix) || options.KeyPrefix.Length > LongestPrefix || options.KeyPrefix.Any(c => c is '{' or '}' || char.IsControl(c)))
+        if (!IsValidPrefix(options.KeyPrefix))
             broken.Add($"{nameof(options.KeyPrefix)} must be 1 to 128 characters without braces and control characters.");
         if (options.ConnectionString is { } connection && WhyUnusable(connection) is { } why)
             broken.Add($"{nameof(options.ConnectionString)} cannot be used: {why}");
@@ -40,7 +40,7 @@ internal static class RedisLockOptionsRules
         if (options is { ReplicaAcks: not 0, Quorum.Count: > 0 })
             broken.Add($"{nameof(options.ReplicaAcks)} is set with {nameof(options.Quorum)}, whose servers have no replicas.");
         if (options.Quorum is null or { Count: > 0 } and not { Count: 3 or 5 or 7 or 9 })
-            broken.Add($"{nameof(options.Quorum)} names {options.Quorum?.Count ?? 0} servers; it must name 3, 5, 7 or 9, or none.");
+            broken.Add($"{nameof(options.Quorum)} has {options.Quorum?.Count ?? 0} servers; it must have 3, 5, 7 or 9, or none.");
         foreach (var server in options.Quorum ?? [])
         {
             if (WhyUnusable(server) is { } unusable)
@@ -52,7 +52,11 @@ internal static class RedisLockOptionsRules
         if (options.RestartHoldOff < LeaseOptions.MinTtl || options.RestartHoldOff > LeaseOptions.MaxTtl)
             broken.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; it must be between 100 ms and 24 h.");
         if (options is { Quorum: null or { Count: 0 } } && options.RestartHoldOff < LeastHoldOff)
-            broken.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, because a lock that is handed off is kept for its next holder that long.");
+        {
+            broken.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, "
+                + "because a lock that is handed off is reserved for its next holder that long.");
+        }
+
         if (options.HoldsOff && options.Ttl > options.HoldOff)
             broken.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be at most {nameof(options.RestartHoldOff)}, {options.HoldOff}.");
         if (DeadlockOptionsRules.Validate(options.Deadlocks) is { } mistake)
@@ -60,10 +64,10 @@ internal static class RedisLockOptionsRules
         return broken;
     }
 
-    /// <summary>Validates the options and returns a copy that the application cannot change.</summary>
+    /// <summary>Validates the options and returns a copy that the application can't change.</summary>
     /// <param name="options">The application's options.</param>
-    /// <param name="more">Returns another error in the options, or null.</param>
-    /// <exception cref="ArgumentException">An option is invalid. The message names it.</exception>
+    /// <param name="more">Performs an additional check, and returns an error message or null.</param>
+    /// <exception cref="ArgumentException">An option is invalid. The message identifies it.</exception>
     public static RedisLockOptions Checked(RedisLockOptions options, Func<RedisLockOptions, string?> more)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -76,8 +80,8 @@ internal static class RedisLockOptionsRules
     }
 
     /// <summary>
-    /// The error in a connection string, as the end of a sentence. Null if it is valid. It never repeats the string,
-    /// which may contain a password.
+    /// Returns the error in a connection string as a clause that completes a message, or null if the string is valid. The result never includes
+    /// the string, which might contain a password.
     /// </summary>
     public static string? WhyUnusable(string connectionString)
     {
@@ -93,4 +97,7 @@ internal static class RedisLockOptionsRules
             return unreadable.Message;
         }
     }
+
+    private static bool IsValidPrefix(string? prefix) =>
+        prefix is { Length: > 0 and <= LongestPrefix } && !prefix.Any(character => character is '{' or '}' || char.IsControl(character));
 }

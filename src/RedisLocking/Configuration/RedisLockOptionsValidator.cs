@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Configuration;
 
-/// <summary>Makes the host refuse to start if an option is invalid.</summary>
+/// <summary>Makes the host fail to start if a lock option is invalid.</summary>
 internal sealed class RedisLockOptionsValidator(string? name) : IValidateOptions<RedisLockOptions>
 {
     public ValidateOptionsResult Validate(string? optionsName, RedisLockOptions options)

@@ -12,6 +12,7 @@ internal static class RedisLockSection
     /// <summary>Gets the settings that the section can contain.</summary>
     public static IReadOnlyList<SettingDefinition> Definitions { get; } = [.. SettingDefinition.FromProperties(typeof(RedisLockOptions)).Select(AddChildren)];
 
+    /// <summary>Binds a section to the options, and records its warnings in them.</summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A value can't be converted to the type of its option.</exception>
     public static void Bind(IConfiguration section, RedisLockOptions options)
     {

@@ -1,7 +1,7 @@
 namespace RedisLocking.Connections;
 
-/// <summary>Runs a check on the thread pool when it is requested, one at a time. All requests during a check lead to one more.</summary>
-/// <param name="check">The check. Its token is cancelled when this object is disposed. If it throws, later checks still run.</param>
+/// <summary>Runs a check on the thread pool on request, one at a time. Any number of requests during a check cause one additional check.</summary>
+/// <param name="check">The check. Its cancellation token is canceled when this object is disposed. If it throws, later checks still run.</param>
 internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _closing = new();
@@ -9,7 +9,7 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
     private Task? _running;
     private bool _isRequested;
 
-    /// <summary>Completes when no check is running or requested.</summary>
+    /// <summary>Returns a task that completes when no check is running or requested.</summary>
     public Task IdleAsync() => Volatile.Read(ref _running) ?? Task.CompletedTask;
 
     public void Request()

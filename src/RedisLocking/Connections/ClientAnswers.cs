@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>The connections of a client that were answered. It has one to each server, and one for messages.</summary>
+/// <summary>Represents the result of probing a client's connections: one to each server, and one for pub/sub messages.</summary>
 internal sealed class ClientAnswers
 {
     private const string Messages = "messages";
@@ -11,41 +11,47 @@ internal sealed class ClientAnswers
     private readonly HashSet<string> _answered = new(StringComparer.Ordinal);
     private bool _areComplete;
 
-    /// <summary>No answers, because there is no client.</summary>
+    /// <summary>Gets the result for a client that couldn't be created.</summary>
     public static ClientAnswers None { get; } = new();
 
-    /// <summary>Whether a server answered as a primary.</summary>
+    /// <summary>Gets whether a server responded as a primary.</summary>
     public bool HavePrimary { get; private set; }
 
-    /// <summary>Whether a server answered, but none as a primary.</summary>
+    /// <summary>Gets whether at least one server responded, but none as a primary.</summary>
     public bool AreOfReplicas => !HavePrimary && _answered.Any(static name => name != Messages);
 
     /// <inheritdoc cref="ClientView.MissesCluster"/>
     public bool MissCluster { get; private set; }
 
     /// <summary>
-    /// Whether the client takes a primary for a replica, and so sends it no script. It asks a node of a Cluster that is not in its
-    /// connection string only once a minute.
+    /// Gets whether the client treats a primary as a replica, and therefore sends it no scripts. The client checks the role of a Cluster node
+    /// that isn't in its connection string only once a minute.
     /// </summary>
     public bool MissPromotion { get; private set; }
 
-    /// <summary>Whether no other client could do better.</summary>
+    /// <summary>Gets whether the client has no problem that a new client could solve.</summary>
     public bool AreFlawless => _areComplete && HavePrimary && !IsViewWrong;
 
     private bool IsViewWrong => MissCluster || MissPromotion;
 
-    /// <summary>Whether this client should replace the other one.</summary>
-    public bool AreBetterThan(ClientAnswers other) => HavePrimary && (!other.HavePrimary || !_answered.IsSubsetOf(other._answered) || (other.IsViewWrong && !IsViewWrong));
+    /// <summary>Determines whether this client should replace the other one.</summary>
+    public bool AreBetterThan(ClientAnswers other)
+    {
+        var hasOtherConnections = !_answered.IsSubsetOf(other._answered);
+        var hasBetterView = other.IsViewWrong && !IsViewWrong;
+        return HavePrimary && (!other.HavePrimary || hasOtherConnections || hasBetterView);
+    }
 
-    /// <summary>Sends a ping on each connection and asks each server for its role, all at the same time.</summary>
+    /// <summary>Concurrently pings each connection and queries the role of each server.</summary>
     public static Task<ClientAnswers> AskAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken) =>
         AskAsync(client, IsAnsweredAsync(() => client.GetSubscriber().PingAsync(), clock, cancellationToken), clock, cancellationToken);
 
-    /// <summary>Same, but leaves out the connection for messages, which the ping would open.</summary>
+    /// <summary>Probes only the connections to the servers. The pub/sub connection is skipped, because a ping would open it.</summary>
     public static Task<ClientAnswers> AskServersAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken) =>
         AskAsync(client, Task.FromResult(true), clock, cancellationToken);
 
-    private static async Task<ClientAnswers> AskAsync(IConnectionMultiplexer client, Task<bool> messages, MonotonicClock clock, CancellationToken cancellationToken)
+    private static async Task<ClientAnswers> AskAsync(
+        IConnectionMultiplexer client, Task<bool> messages, MonotonicClock clock, CancellationToken cancellationToken)
     {
         var servers = client.GetServers().Select(server => (
             Server: server,
@@ -69,7 +75,7 @@ internal sealed class ClientAnswers
         return answers;
     }
 
-    // A refusal is an answer too. If the client itself refuses the command, another one would too.
+    // An error reply also proves that the connection works. If the client itself rejects the command, a new client would reject it too.
     private static async Task<bool> IsAnsweredAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken) =>
         (await ServerQuestion.AskAsync(ping, clock, cancellationToken).ConfigureAwait(false)).Failure
             is null or RedisCommandException or (RedisException and not RedisConnectionException);

@@ -3,13 +3,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Closes our own clients, so that a server that does not answer cannot hold up the caller.</summary>
+/// <summary>Closes library-managed clients in a way that an unresponsive server can't block the caller.</summary>
 internal static class ClientClosing
 {
-    // The client itself would wait for its AsyncTimeout, which ConnectionText makes longer than a process gets to shut down.
+    // The client would otherwise wait for its AsyncTimeout, which the library sets to more time than a process gets to shut down.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Closes the client when its calls are answered, or after <see cref="DrainTimeout"/>.</summary>
+    /// <summary>Closes the client when its pending calls complete, or after <see cref="DrainTimeout"/>.</summary>
     public static async Task DrainAsync(IConnectionMultiplexer client, MonotonicClock clock)
     {
         try

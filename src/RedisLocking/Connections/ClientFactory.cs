@@ -4,10 +4,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Creates our own clients for one set of servers, each with the current credentials.</summary>
+/// <summary>Creates library-managed clients for one set of servers, each with the current credentials.</summary>
 internal sealed class ClientFactory(ConfigurationOptions options, ClientCredentials credentials, MonotonicClock clock)
 {
-    // Callers repeat failed attempts many times a second. The application's callback may ask a service for a token, and must not run that often.
+    // Callers retry many times per second. The application's callback might request an access token from a service, so it must not run that often.
     private static readonly TimeSpan ReuseTime = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -16,26 +16,26 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     private volatile string? _failure;
     private volatile bool _needsResp3;
 
-    /// <summary>The options without the password file and the callback.</summary>
+    /// <summary>Gets the options before the reloaded login, the password file and the callback are applied.</summary>
     public ConfigurationOptions Options => options;
 
     public bool CanCredentialsChange => credentials.CanChange;
 
-    /// <summary>Why the last client could not be set up or log in. Null if it had no such problem.</summary>
-    public string? Trouble => _failure ?? (Volatile.Read(ref _setup) is { IsCompleted: false } ? $"{credentials.Source} has given no answer yet" : null);
+    /// <summary>Gets the reason why the last client couldn't be configured or authenticated, or null if it had no such problem.</summary>
+    public string? Trouble => _failure ?? (Volatile.Read(ref _setup) is { IsCompleted: false } ? $"{credentials.Source} has not completed yet" : null);
 
-    /// <summary>A factory with the same credentials, for a variant of the options.</summary>
+    /// <summary>Creates a factory that uses the same credentials with different options.</summary>
     public ClientFactory For(ConfigurationOptions variant) => new(variant, credentials, clock) { _needsResp3 = _needsResp3 };
 
-    /// <summary>Called when a client has logged in by itself.</summary>
+    /// <summary>Clears <see cref="Trouble"/>. Called when an existing client has reconnected.</summary>
     public void ForgetTrouble() => _failure = null;
 
-    /// <summary>Creates a client, and waits for its first attempts to connect. It may be returned without a connection, and then goes on trying.</summary>
-    /// <param name="attempts">The number of these attempts. Null takes it from the options.</param>
+    /// <summary>Creates a client and waits for its first connection attempts. If they fail, the returned client continues to retry.</summary>
+    /// <param name="attempts">The number of attempts to wait for, or null to use the number in the options.</param>
     /// <exception cref="ClientSetupException">The connection string has no valid server, or the password file or the callback failed.</exception>
     public async Task<IConnectionMultiplexer> ConnectAsync(int? attempts = null)
     {
-        // Connecting resolves names and may block for a while, so it must not run on the caller's thread.
+        // Connecting resolves host names and might block, so it must not run on the caller's thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (options.EndPoints.Count == 0)
         {

@@ -9,7 +9,7 @@ internal static class ClientSetup
 {
     private const string Callback = nameof(ClientCredentials.ConfigureClient);
 
-    /// <summary>Returns a copy of the options with the current credentials, within their <c>connectTimeout</c>.</summary>
+    /// <summary>Returns a copy of the options with the current credentials. The timeout is the options' <c>connectTimeout</c>.</summary>
     /// <exception cref="ClientSetupException">The file or the callback failed, or took too long.</exception>
     public static async Task<ConfigurationOptions> RunAsync(ConfigurationOptions options, ClientCredentials credentials, MonotonicClock clock)
     {
@@ -17,7 +17,7 @@ internal static class ClientSetup
         using var late = new CancellationTokenSource(timeout, clock.Provider);
         var token = late.Token;
 
-        // On another thread, because the timeout must also end the wait for code that blocks.
+        // Use another thread, so that the timeout also applies to a callback that blocks.
         var applying = Task.Run(() => ApplyAsync(options, credentials, token), CancellationToken.None);
         try
         {
@@ -26,11 +26,13 @@ internal static class ClientSetup
         catch (Exception) when (token.IsCancellationRequested)
         {
             applying.IgnoreFailure();
-            throw new ClientSetupException($"{credentials.Source} gave no answer within {timeout.TotalSeconds:0.###} s, the connectTimeout of the connection string");
+            throw new ClientSetupException(
+                $"{credentials.Source} did not complete within {timeout.TotalSeconds:0.###} s, the connectTimeout of the connection string");
         }
     }
 
-    private static async Task<ConfigurationOptions> ApplyAsync(ConfigurationOptions original, ClientCredentials credentials, CancellationToken cancellationToken)
+    private static async Task<ConfigurationOptions> ApplyAsync(
+        ConfigurationOptions original, ClientCredentials credentials, CancellationToken cancellationToken)
     {
         var options = original.Clone();
         credentials.GetReloadedLogin()?.ApplyTo(options);
@@ -48,8 +50,11 @@ internal static class ClientSetup
             throw new ClientSetupException($"{Callback} threw {error.GetType().Name}: {error.Message.TrimEnd('.')}", error);
         }
 
-        // Clients that went to different servers or databases would grant the same lock.
-        if (!options.EndPoints.SequenceEqual(original.EndPoints) || options.ServiceName != original.ServiceName || options.DefaultDatabase != original.DefaultDatabase)
+        // Clients that connect to different servers or databases could acquire the same lock concurrently.
+        var hasSameTarget = options.EndPoints.SequenceEqual(original.EndPoints)
+            && options.ServiceName == original.ServiceName
+            && options.DefaultDatabase == original.DefaultDatabase;
+        if (!hasSameTarget)
             throw new ClientSetupException($"{Callback} changed EndPoints, ServiceName or DefaultDatabase, which only the connection string may set");
         return ConnectionText.WithRequired(options);
     }

@@ -6,12 +6,13 @@ using StackExchange.Redis.Configuration;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Lets a client read and write on its own threads. By default, a client needs the thread pool. If all threads of the pool are blocked, no
-/// answer arrives, not even to a renewal.
+/// Makes a client read and write on dedicated threads. By default, a client depends on the thread pool, so it receives no replies while all
+/// pool threads are blocked, not even for renewals.
 /// </summary>
 /// <remarks>
-/// Client 2.x writes on its own threads, and reads the stream that it gets here. Client 3.x has threads for both, if a switch of the process is
-/// on when it takes the stream. The switch is on from here to the first write, so other clients of the application do not change.
+/// StackExchange.Redis 2.x writes on dedicated threads, and reads from the stream that this class returns. Version 3.x uses dedicated threads for
+/// both if a process-wide feature flag is set when it receives the stream. The flag is set only from then until the first write, so that the
+/// application's other clients aren't affected.
 /// </remarks>
 internal sealed class ClientThreads : Tunnel
 {
@@ -21,9 +22,10 @@ internal sealed class ClientThreads : Tunnel
     private static int _connecting;
     private static bool _wasOn;
 
-    public override ValueTask<Stream?> BeforeAuthenticateAsync(EndPoint endpoint, ConnectionType connectionType, Socket? socket, CancellationToken cancellationToken)
+    public override ValueTask<Stream?> BeforeAuthenticateAsync(
+        EndPoint endpoint, ConnectionType connectionType, Socket? socket, CancellationToken cancellationToken)
     {
-        // Renewals do not depend on messages, which have their own connection.
+        // Renewals don't depend on pub/sub messages, which use a separate connection.
         if (socket is null || connectionType != ConnectionType.Interactive)
             return default;
         TurnOn();

@@ -2,34 +2,42 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>What a client believes about its servers. Reading it sends no command.</summary>
+/// <summary>Reads the state that a client has cached about its servers, without sending any commands.</summary>
 internal static class ClientView
 {
-    public static IEnumerable<IServer> Primaries(IConnectionMultiplexer client) => client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
+    public static IEnumerable<IServer> Primaries(IConnectionMultiplexer client) =>
+        client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
 
-    /// <summary>Whether the client has recognized a Cluster. It may miss one.</summary>
-    public static bool KnowsCluster(IConnectionMultiplexer client) => client.GetServers().Any(static server => server is { IsConnected: true, ServerType: ServerType.Cluster });
+    /// <summary>Determines whether the client has recognized a Cluster. A false result doesn't prove that the server isn't part of one.</summary>
+    public static bool KnowsCluster(IConnectionMultiplexer client) =>
+        client.GetServers().Any(static server => server is { IsConnected: true, ServerType: ServerType.Cluster });
 
-    /// <summary>Whether the client is connected, but to no primary.</summary>
+    /// <summary>Determines whether the client is connected, but not to any primary.</summary>
     public static bool HasOnlyReplicas(IConnectionMultiplexer client) =>
         client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !Primaries(client).Any();
 
     /// <summary>
-    /// Whether a server has listed the nodes of its Cluster, but the client takes it for a single server, and so ignores hash slots. Before version
-    /// 2.12.27, the client looks for a field of <c>INFO</c> that not every server has. With RESP3 it reads the answer to <c>HELLO</c>.
+    /// Determines whether a server has listed its Cluster nodes, but the client treats it as a standalone server and therefore ignores hash slots.
+    /// Before version 2.12.27, the client relies on an <c>INFO</c> field that some servers lack. With RESP3, it uses the reply to <c>HELLO</c>.
     /// </summary>
     public static bool MissesCluster(IConnectionMultiplexer client) =>
-        client.GetServers().Any(static server => server is { IsConnected: true, ServerType: ServerType.Standalone, ClusterConfiguration: not null, Protocol: RedisProtocol.Resp2 });
+        client.GetServers().Any(static server =>
+            server is { IsConnected: true, ServerType: ServerType.Standalone, ClusterConfiguration: not null, Protocol: RedisProtocol.Resp2 });
 
-    /// <summary>The configured servers, for people.</summary>
+    /// <summary>Formats the configured servers for use in messages.</summary>
     public static string NameOf(IConnectionMultiplexer client) => string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointText.Of));
 
-    /// <summary>Why a connected client cannot run scripts, with the cure. Null if its view gives no reason.</summary>
+    /// <summary>Returns the reason why a connected client can't run scripts, with advice, or null if its cached state shows no problem.</summary>
     public static string? Diagnose(IConnectionMultiplexer client, bool isOurs) => isOurs switch
     {
-        true when HasOnlyReplicas(client) => $"only a replica answers at {NameOf(client)}, and it takes no writes: unless a failover is under way, connect to the primary, or to the Sentinels with serviceName=…",
-        false when HasOnlyReplicas(client) => "the application's Redis client reaches only a replica, which takes no writes. After a failover behind one DNS name it stays there: set ConnectionString, so that RedisLocking has a client that it can replace",
-        false when MissesCluster(client) => "the application's Redis client takes the Cluster for a single server: set protocol=resp3 for it, or use StackExchange.Redis 2.12.27 or later",
+        true when HasOnlyReplicas(client) =>
+            $"only a replica responds at {NameOf(client)}, and it rejects writes: unless a failover is in progress, "
+            + "connect to the primary, or to the Sentinels with serviceName=…",
+        false when HasOnlyReplicas(client) =>
+            "the application's Redis client reaches only a replica, which rejects writes. After a failover behind one DNS name it stays there: "
+            + "set ConnectionString, so that RedisLocking has a client that it can replace",
+        false when MissesCluster(client) =>
+            "the application's Redis client treats the Cluster as a single server: set protocol=resp3 for it, or use StackExchange.Redis 2.12.27 or later",
         _ => null,
     };
 }

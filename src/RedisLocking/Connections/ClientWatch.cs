@@ -7,32 +7,33 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Replaces our own client if a new one does better. A client does not recover by itself in these cases:
+/// Replaces a library-managed client if a new client works better. A client doesn't recover automatically in these cases:
 /// <list type="bullet">
-/// <item>After a failover behind one DNS name, it stays connected to the former primary. Only a new connection resolves the name again.</item>
-/// <item>It takes a promoted node of a Cluster for a replica, for up to a minute.</item>
-/// <item>It connects again with credentials that have expired.</item>
-/// <item>It does not recognize a Cluster that was down when the client was created.</item>
-/// <item>It loses a connection that is opened while the previous one is still closing, and may then report forever that it is connected.</item>
-/// <item>Its server disappeared without closing the connection. It then waits as long as TCP retransmits.</item>
+/// <item>After a failover behind one DNS name, it stays connected to the previous primary. Only a new connection resolves the name again.</item>
+/// <item>It treats a promoted Cluster node as a replica for up to a minute.</item>
+/// <item>It reconnects with expired credentials.</item>
+/// <item>It doesn't recognize a Cluster that was down when the client was created.</item>
+/// <item>It loses a connection that is opened while the previous one is still closing, and might then report forever that it's connected.</item>
+/// <item>Its server disappears without closing the connection. The client then waits for as long as TCP retransmits.</item>
 /// </list>
 /// </summary>
 /// <remarks>
 /// The client is in one of three states.
 /// <list type="bullet">
-/// <item><b>Trusted</b>: nothing is checked. A failed connection, or a call without a primary or an answer, makes the client suspected.</item>
-/// <item><b>Suspected</b>: the client has a second to recover, unless it clearly cannot. Then each of its connections is asked. If all are
-/// answered, and one by a primary, the client is trusted again. Otherwise it gets rivals.</item>
-/// <item><b>Rivalled</b>: in each round, the client is asked again, and a new client connects. A rival that reaches a primary and does better
-/// replaces the client. New calls and subscriptions then use the rival. The former client is closed after <see cref="DrainTimeout"/>, so that its
-/// calls can end. A call that is lost then may have run. If both reach a primary and the rival does no better, the missing servers are down, and the
-/// client is trusted. Otherwise the next round follows. Each round has a new rival, because the name or the password may have changed since.</item>
+/// <item><b>Trusted</b>: nothing is checked. A failed connection, or a call that finds no primary or gets no reply, makes the client suspected.</item>
+/// <item><b>Suspected</b>: the client gets one second to recover, unless it clearly can't. Then each of its connections is probed. If all of them
+/// respond, and one server is a primary, the client is trusted again. Otherwise, it's compared with new clients.</item>
+/// <item><b>Compared</b>: in each round, the client is probed again, and a new candidate client connects. A candidate that reaches a primary and
+/// works better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that its
+/// calls can complete. A call that fails at that point might have run. If both reach a primary and the candidate is no better, the missing servers
+/// are down, and the client is trusted. Otherwise, another round follows with a new candidate, because the DNS record or the password might have
+/// changed.</item>
 /// </list>
-/// With Sentinels, <see cref="PrimaryFollower"/> does the same. A client of the application is never replaced.
+/// With Sentinels, <see cref="PrimaryFollower"/> has this responsibility instead. An application-managed client is never replaced.
 /// </remarks>
 internal sealed class ClientWatch : IAsyncDisposable
 {
-    // A rival whose packets are dropped waits for its connectTimeout. The next ones must not wait for it, because the name may lead elsewhere by then.
+    // A candidate whose packets are dropped waits for its connectTimeout. Later ones must not wait for it, because the DNS record might have changed.
     private const int MostRivals = 8;
 
     private static readonly TimeSpan Round = ServerQuestion.AnswerTimeout;
@@ -49,23 +50,30 @@ internal sealed class ClientWatch : IAsyncDisposable
     private Task _leaving = Task.CompletedTask;
     private string? _loggedTrouble;
 
-    public ClientWatch(ClientFactory factory, Func<IConnectionMultiplexer?> current, Func<IConnectionMultiplexer, bool> moveTo, MonotonicClock clock, ILogger logger)
+    public ClientWatch(
+        ClientFactory factory, Func<IConnectionMultiplexer?> current, Func<IConnectionMultiplexer, bool> moveTo, MonotonicClock clock, ILogger logger)
     {
-        (_factory, _current, _moveTo, _clock, _logger) = (factory, current, moveTo, clock, logger);
+        _factory = factory;
+        _current = current;
+        _moveTo = moveTo;
+        _clock = clock;
+        _logger = logger;
         _check = new BackgroundCheck(WatchAsync);
     }
 
     /// <summary>Reports a problem with a connection or a call. Every failed call is reported here.</summary>
     public void Suspect() => _check.Request();
 
-    /// <summary>Called with a new client. If its first attempts have failed, it raises no event, and a client for messages makes no call that could fail.</summary>
+    /// <summary>
+    /// Checks a newly opened client. If its first connection attempts failed, it raises no event, and a pub/sub client makes no call that could fail.
+    /// </summary>
     public void OnOpened(IConnectionMultiplexer client)
     {
         if (!client.IsConnected || ClientView.MissesCluster(client))
             Suspect();
     }
 
-    /// <summary>Called when the client has connected again. Its calls may succeed although it does not recognize a Cluster.</summary>
+    /// <summary>Checks a client that has reconnected. Its calls might succeed even though it doesn't recognize a Cluster.</summary>
     public void OnRestored()
     {
         _factory.ForgetTrouble();
@@ -95,11 +103,15 @@ internal sealed class ClientWatch : IAsyncDisposable
         _rivals.Clear();
     }
 
-    // A client connects again at once after its connection was closed. If it is still without one, its credentials may have expired.
-    private bool CannotRecover() =>
-        _current() is { } client && (client.IsConnected ? ClientView.HasOnlyReplicas(client) || ClientView.MissesCluster(client) : _factory.CanCredentialsChange);
+    // A client reconnects immediately after its connection is closed. If it's still disconnected, its credentials might have expired.
+    private bool CannotRecover()
+    {
+        if (_current() is not { } client)
+            return false;
+        return client.IsConnected ? ClientView.HasOnlyReplicas(client) || ClientView.MissesCluster(client) : _factory.CanCredentialsChange;
+    }
 
-    /// <summary>Runs one round. Returns false if another one is needed.</summary>
+    /// <summary>Runs one round of probing. Returns false if another round is needed.</summary>
     private async Task<bool> IsSettledAsync(CancellationToken closing)
     {
         if (_current() is not { } client)
@@ -114,11 +126,13 @@ internal sealed class ClientWatch : IAsyncDisposable
         while (await Task.WhenAny([.. _rivals, round]).ConfigureAwait(false) is Task<IConnectionMultiplexer> rival)
         {
             _rivals.Remove(rival);
-            var rivals = rival.IsCompletedSuccessfully ? await ClientAnswers.AskAsync(rival.Result, _clock, closing).ConfigureAwait(false) : ClientAnswers.None;
-            if (rivals.AreBetterThan(answers) && TryReplace(client, rival.Result, answers, closing))
+            var candidateHealth = rival.IsCompletedSuccessfully
+                ? await ClientAnswers.AskAsync(rival.Result, _clock, closing).ConfigureAwait(false)
+                : ClientAnswers.None;
+            if (candidateHealth.AreBetterThan(answers) && TryReplace(client, rival.Result, answers, closing))
                 return true;
             _ = ClientClosing.AbortAsync(rival);
-            if (rivals.HavePrimary)
+            if (candidateHealth.HavePrimary)
                 return true;
         }
 
@@ -128,11 +142,14 @@ internal sealed class ClientWatch : IAsyncDisposable
     private bool TryReplace(IConnectionMultiplexer former, IConnectionMultiplexer rival, ClientAnswers answers, CancellationToken closing)
     {
         using var critical = TimeCritical.Enter();
-        var why = answers.AreOfReplicas ? "it reached no primary"
-            : answers.MissCluster ? "it did not recognize the Cluster"
-            : answers.MissPromotion ? "it took a promoted server for a replica"
-            : _factory.CanCredentialsChange ? "it did not connect again; the new one has the current credentials"
-            : null;
+        var why = answers switch
+        {
+            { AreOfReplicas: true } => "it reached no primary",
+            { MissCluster: true } => "it did not recognize the Cluster",
+            { MissPromotion: true } => "it treated a promoted server as a replica",
+            _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
+            _ => null,
+        };
         if (!_moveTo(rival))
             return false;
         if (why is null && _logger.IsEnabled(LogLevel.Warning))
@@ -146,8 +163,11 @@ internal sealed class ClientWatch : IAsyncDisposable
     private void LogTrouble()
     {
         using var critical = TimeCritical.Enter();
-        if (_factory.Trouble is { } trouble && trouble != _loggedTrouble)
-            _logger.NewClientFailed(_loggedTrouble = trouble);
+        if (_factory.Trouble is not { } trouble || trouble == _loggedTrouble)
+            return;
+
+        _loggedTrouble = trouble;
+        _logger.NewClientFailed(trouble);
     }
 
     private async Task LeaveAsync(IConnectionMultiplexer former, CancellationToken closing)

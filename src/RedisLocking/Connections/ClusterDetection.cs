@@ -1,8 +1,8 @@
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Whether a call must keep its keys in one hash slot, which decides the layout of the keys. A Cluster demands that, and so does a
-/// sharded service that looks like one server. The engine calls both a Cluster.
+/// Tracks whether all keys of a call must be in one hash slot, which determines the key layout. Redis Cluster requires this, and so does a
+/// sharded service that appears to be a single server. The engine refers to both as a Cluster.
 /// </summary>
 internal sealed class ClusterDetection
 {
@@ -17,32 +17,39 @@ internal sealed class ClusterDetection
         ByTag,
     }
 
-    /// <summary>Called when a server that had no hash slots turns out to have them.</summary>
+    /// <summary>Gets or sets the callback for when a server that had no hash slots is found to have them.</summary>
     public Action? OnGainedSlots { get; set; }
 
-    /// <summary>Whether the server has answered the question.</summary>
+    /// <summary>Gets whether the detection has completed at least once.</summary>
     public bool IsKnown => _known is not Mode.Unknown;
 
-    /// <summary>Whether the server is certainly not a Cluster. Until it has answered, both properties are false.</summary>
+    /// <summary>Gets whether the server is known not to be a Cluster. This is false until the detection completes.</summary>
     public bool IsKnownToBeNoCluster => _known is Mode.No;
 
     public bool IsKnownToBeCluster => _known is Mode.Yes or Mode.ByTag;
 
-    /// <summary>Whether the server places keys by a hash of its own, so that only keys with equal hash tags are certainly together.</summary>
+    /// <summary>Gets whether the server uses its own hash function, so that only keys with equal hash tags are guaranteed to be together.</summary>
     public bool NeedsEqualTags => _known is Mode.ByTag;
 
-    /// <summary>Whether <see cref="AskAgain"/> was called since the last question.</summary>
+    /// <summary>Gets whether <see cref="AskAgain"/> was called since the last detection started.</summary>
     public bool HasQuestion => _asksAgain;
 
     public void Learn(bool isCluster, bool needsEqualTags = false)
     {
-        if (Interlocked.Exchange(ref _known, !isCluster ? Mode.No : needsEqualTags ? Mode.ByTag : Mode.Yes) is Mode.No && isCluster)
+        var mode = (isCluster, needsEqualTags) switch
+        {
+            (false, _) => Mode.No,
+            (true, true) => Mode.ByTag,
+            (true, false) => Mode.Yes,
+        };
+        var previous = Interlocked.Exchange(ref _known, mode);
+        if (previous is Mode.No && isCluster)
             OnGainedSlots?.Invoke();
     }
 
-    /// <summary>The server may be another one.</summary>
+    /// <summary>Requests a new detection, because the client might be connected to a different server now.</summary>
     public void AskAgain() => _asksAgain = true;
 
-    /// <summary>Whether the caller must ask again. Until the answer comes, the last one is used.</summary>
+    /// <summary>Clears the request, and returns whether the caller must run a new detection. The previous result applies until it completes.</summary>
     public bool TakeQuestion() => Interlocked.Exchange(ref _asksAgain, false);
 }

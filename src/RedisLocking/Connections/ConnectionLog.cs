@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Logs that a connection has failed, and that it is restored. Only a connection that has failed is called restored.</summary>
+/// <summary>Logs failed and restored connections. A connection is logged as restored only if it previously failed.</summary>
 internal sealed class ConnectionLog(ILogger logger)
 {
     private readonly ConcurrentDictionary<(string EndPoint, ConnectionType Type), bool> _lost = new();
@@ -14,12 +14,15 @@ internal sealed class ConnectionLog(ILogger logger)
     {
         _lost[(EndPointText.Of(failed.EndPoint), failed.ConnectionType)] = true;
         if (logger.IsEnabled(LogLevel.Warning))
-            logger.ConnectionFailed(EndPointText.Of(failed.EndPoint), failed.Exception is null ? $"{failed.FailureType}" : $"{failed.FailureType}, {failed.Exception.Message}");
+        {
+            var failure = failed.Exception is null ? $"{failed.FailureType}" : $"{failed.FailureType}, {failed.Exception.Message}";
+            logger.ConnectionFailed(EndPointText.Of(failed.EndPoint), failure);
+        }
     }
 
     public void OnRestored(ConnectionFailedEventArgs restored) => OnRestored(EndPointText.Of(restored.EndPoint), restored.ConnectionType);
 
-    /// <summary>Called with the client that replaces the one whose connections have failed.</summary>
+    /// <summary>Logs the failed connections as restored if the replacement client is connected to their servers.</summary>
     public void OnReplaced(IConnectionMultiplexer client)
     {
         foreach (var server in client.GetServers().Where(static server => server.IsConnected))

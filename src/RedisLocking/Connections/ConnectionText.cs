@@ -5,25 +5,25 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Reads a connection string, and sets the options that our own clients need. With <c>serviceName=…</c>, its servers are Sentinels, as in
+/// Creates the options for library-managed clients from a connection string. With <c>serviceName=…</c>, its servers are Sentinels, as in
 /// StackExchange.Redis.
 /// </summary>
 internal static class ConnectionText
 {
     private const int SentinelPort = 26379;
 
-    // A lock server that restarts is used again within half a second. By default, the client waits 2.5 s and longer between two attempts.
+    // A restarted server is used again within half a second. By default, the client waits 2.5 s or more between attempts.
     private const int ReconnectMilliseconds = 500;
 
-    // Longer than the longest OperationDeadline, because the engine measures the deadline of a call itself.
+    // This exceeds the maximum OperationDeadline, because the engine enforces the deadline of a call itself.
     private const int ClientTimeoutMilliseconds = 90_000;
 
-    // A client that must not subscribe opens no connection for messages.
+    // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
     private static readonly CommandMap WithoutMessages = CommandMap.Create(["SUBSCRIBE"], available: false);
 
     public static ConfigurationOptions Parse(string text) => WithRequired(ConnectionString.Read(text));
 
-    /// <summary>Sets the options that the engine depends on, whatever the application has chosen.</summary>
+    /// <summary>Sets the options that the engine depends on, overriding the application's values.</summary>
     public static ConfigurationOptions WithRequired(ConfigurationOptions options)
     {
         options.AbortOnConnectFail = false;
@@ -32,7 +32,7 @@ internal static class ConnectionText
         options.ChannelPrefix = default;
         options.ClientName ??= "RedisLocking";
 
-        // A queued call might run after its caller has given up. A call that fails at once is sent again, also to another primary.
+        // A queued call might run after its caller has timed out. A call that fails immediately can be retried, even on another primary.
         options.BacklogPolicy = BacklogPolicy.FailFast;
         options.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
         options.AsyncTimeout = Math.Max(options.AsyncTimeout, ClientTimeoutMilliseconds);
@@ -42,10 +42,10 @@ internal static class ConnectionText
         return options;
     }
 
-    /// <summary>The channel prefix of the connection string. Our own clients do not use it.</summary>
+    /// <summary>Returns the channel prefix in the connection string. Library-managed clients don't use it.</summary>
     public static string ChannelPrefixOf(string text) => (string?)ConnectionString.Read(text).ChannelPrefix ?? "";
 
-    /// <summary>The options for a connection to one Sentinel. It has the same password and TLS settings as the servers.</summary>
+    /// <summary>Creates the options for a connection to one Sentinel, with the same password and TLS settings as the servers.</summary>
     public static ConfigurationOptions OfSentinel(ConfigurationOptions options, EndPoint sentinel)
     {
         var one = To(options, sentinel);
@@ -55,10 +55,10 @@ internal static class ConnectionText
         return one;
     }
 
-    /// <summary>The options for a connection to the primary only, which the Sentinels select.</summary>
+    /// <summary>Creates the options for a connection to only the primary that the Sentinels have selected.</summary>
     public static ConfigurationOptions OfPrimary(ConfigurationOptions options, EndPoint primary) => To(options, primary);
 
-    /// <summary>The options for a client of the same servers that receives no messages and does not need the thread pool.</summary>
+    /// <summary>Creates the options for a client that receives no pub/sub messages and doesn't depend on the thread pool.</summary>
     public static ConfigurationOptions WithThreads(ConfigurationOptions options, EndPoint[] endPoints)
     {
         var one = To(options, endPoints);
@@ -66,7 +66,7 @@ internal static class ConnectionText
         if (one.CommandMap == CommandMap.Default)
             one.CommandMap = WithoutMessages;
 
-        // A proxy in the connection string is a tunnel too.
+        // An HTTP proxy in the connection string is also a tunnel, and must not be replaced.
         one.Tunnel ??= new ClientThreads();
         return one;
     }

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Formats an end point for people: <c>host:port</c>.</summary>
+/// <summary>Formats an endpoint as <c>host:port</c> for use in messages.</summary>
 internal static class EndPointText
 {
     public static string Of(EndPoint? endPoint) => endPoint switch

@@ -7,14 +7,14 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Warns if a primary may evict keys. Each new or restored connection leads to a reading, because it may be to another server. Each server is logged
-/// once for each policy. A server that refuses <c>INFO</c> gets no warning.
+/// Logs a warning if a primary might evict keys. Each new or restored connection triggers a check, because it might lead to a different server.
+/// Each server is logged once per eviction policy. No warning is logged for a server that rejects <c>INFO</c>.
 /// </summary>
 internal sealed class EvictionCheck : IAsyncDisposable
 {
     private const string InScript = "return redis.call('INFO', 'memory')";
 
-    // For health checks, which should notice a changed setting, but may run every second.
+    // Health checks should detect a changed setting, but can run every second, so a result is cached for this long.
     private static readonly TimeSpan LongestAge = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<(string Server, string Policy)> _logged = [];
@@ -25,12 +25,15 @@ internal sealed class EvictionCheck : IAsyncDisposable
     private volatile IConnectionMultiplexer? _opened;
     private volatile Reading? _last;
 
-    /// <param name="victims">What the server would evict, and the consequence.</param>
+    /// <summary>Initializes a new instance of the <see cref="EvictionCheck"/> class.</summary>
+    /// <param name="victims">The part of the warning that describes the data that the server would evict, and the consequence.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="logger">The logger.</param>
     public EvictionCheck(string victims, MonotonicClock clock, ILogger logger)
     {
-        (_victims, _clock, _logger) = (victims, clock, logger);
+        _victims = victims;
+        _clock = clock;
+        _logger = logger;
         _check = new BackgroundCheck(ReadAsync);
     }
 
@@ -42,13 +45,14 @@ internal sealed class EvictionCheck : IAsyncDisposable
 
     public void OnRestored() => _check.Request();
 
-    /// <summary>The warning, as sentences. Null if there is none. Asks the servers again if the last reading is old.</summary>
+    /// <summary>Returns the warning, or null if there is none. Queries the servers again if the cached result has expired.</summary>
     public async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
     {
         if (_last is { } last && _clock.Now - last.At < LongestAge)
             return last.Warning;
         _check.Request();
-        await _check.IdleAsync().WaitAsync(ServerQuestion.AnswerTimeout, _clock.Provider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _check.IdleAsync().WaitAsync(ServerQuestion.AnswerTimeout, _clock.Provider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _last?.Warning;
     }
 
@@ -64,29 +68,40 @@ internal sealed class EvictionCheck : IAsyncDisposable
             _last = new Reading(evicting.Count == 0 ? null : Describe(evicting), _clock.Now);
 
         using var critical = TimeCritical.Enter();
-        if (evicting.Where(_logged.Add).ToList() is { Count: > 0 } unlogged && _logger.IsEnabled(LogLevel.Warning))
+        var unlogged = evicting.Where(_logged.Add).ToList();
+        if (unlogged.Count > 0 && _logger.IsEnabled(LogLevel.Warning))
             _logger.MayEvict(Describe(unlogged));
     }
 
     private async Task<(string Server, string? Info)> ReadAsync(IServer server, CancellationToken closing)
     {
-        // Without a timeout of our own, because the warning would be lost if the process is busy at its start.
-        var (info, failure) = await ServerQuestion.AskAsync(() => server.InfoRawAsync("memory"), Timeout.InfiniteTimeSpan, _clock, closing).ConfigureAwait(false);
+        // Use no timeout, because the warning would be lost if the process is busy during startup.
+        var timeout = Timeout.InfiniteTimeSpan;
+        var (info, failure) = await ServerQuestion.AskAsync(() => server.InfoRawAsync("memory"), timeout, _clock, closing).ConfigureAwait(false);
 
-        // An application's client of version 3 sends INFO only with AllowAdmin, which few applications set.
+        // An application-managed client of version 3.x sends INFO only with AllowAdmin, which few applications set.
         if (failure is RedisCommandException)
-            info = (await ServerQuestion.AskAsync(() => server.ExecuteAsync("EVAL", InScript, 0), Timeout.InfiniteTimeSpan, _clock, closing).ConfigureAwait(false)).Answer?.ToString();
+        {
+            var (reply, _) = await ServerQuestion.AskAsync(() => server.ExecuteAsync("EVAL", InScript, 0), timeout, _clock, closing).ConfigureAwait(false);
+            info = reply?.ToString();
+        }
+
         return (EndPointText.Of(server.EndPoint), info);
     }
 
-    // Some services have a limit but do not show it.
+    // Some hosted services have a memory limit but don't report it, so only an explicit 0 means that there is no limit.
     private static bool CanEvict(string? info) => PolicyOf(info) is not (null or "" or "noeviction") && ServerQuestion.Field(info, "maxmemory") != "0";
 
     private static string? PolicyOf(string? info) => ServerQuestion.Field(info, "maxmemory_policy");
 
-    private string Describe(List<(string Server, string Policy)> evicting) =>
-        $"Redis has the maxmemory-policy {string.Join(" and ", evicting.GroupBy(one => one.Policy, one => one.Server, StringComparer.Ordinal).Select(same => $"{same.Key} at {string.Join(", ", same)}"))}. "
-        + $"When its memory is full, it can evict {_victims}. Set maxmemory-policy to noeviction.";
+    private string Describe(List<(string Server, string Policy)> evicting)
+    {
+        var policies = evicting
+            .GroupBy(entry => entry.Policy, entry => entry.Server, StringComparer.Ordinal)
+            .Select(servers => $"{servers.Key} at {string.Join(", ", servers)}");
+        return $"Redis has the maxmemory-policy {string.Join(" and ", policies)}. "
+            + $"When its memory is full, it can evict {_victims}. Set maxmemory-policy to noeviction.";
+    }
 
     private sealed record Reading(string? Warning, TimeSpan At);
 }

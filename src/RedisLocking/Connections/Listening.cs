@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Subscribes to channels that nothing depends on. Without a connection or the permission to subscribe, or if the connection was closed, no
-/// messages arrive, and no exception is thrown.
+/// Manages subscriptions that correctness doesn't depend on. If there is no connection, the connection is closed, or the user isn't allowed to
+/// subscribe, no messages arrive and no exception is thrown.
 /// </summary>
 internal static class Listening
 {
@@ -13,16 +13,19 @@ internal static class Listening
     public static Task<bool> TrySubscribeAsync(this IConnectionMultiplexer multiplexer, RedisChannel channel, Action<RedisChannel, RedisValue> onMessage) =>
         IsDoneAsync(() => multiplexer.GetSubscriber().SubscribeAsync(channel, onMessage));
 
-    /// <summary>Unsubscribes from a connection that may stay open. Messages that arrive in the meantime are dropped.</summary>
+    /// <summary>Unsubscribes from a channel on a connection that might stay open. Messages that arrive in the meantime are dropped.</summary>
     /// <param name="multiplexer">The connection.</param>
     /// <param name="channel">The channel.</param>
-    /// <param name="onMessage">The subscriber to remove. Null removes all.</param>
-    /// <param name="flags">Whether to wait for the answer of the server.</param>
+    /// <param name="onMessage">The handler to remove, or null to remove all handlers.</param>
+    /// <param name="flags">The flags that specify whether to wait for the server's reply.</param>
     public static Task UnsubscribeAsync(
-        this IConnectionMultiplexer multiplexer, RedisChannel channel, Action<RedisChannel, RedisValue>? onMessage = null, CommandFlags flags = CommandFlags.None) =>
+        this IConnectionMultiplexer multiplexer,
+        RedisChannel channel,
+        Action<RedisChannel, RedisValue>? onMessage = null,
+        CommandFlags flags = CommandFlags.None) =>
         IsDoneAsync(() => multiplexer.GetSubscriber().UnsubscribeAsync(channel, onMessage, flags));
 
-    /// <summary>Same, with a timeout.</summary>
+    /// <summary>Unsubscribes from a channel, and waits at most <paramref name="timeout"/> for the reply.</summary>
     public static Task UnsubscribeAsync(
         this IConnectionMultiplexer multiplexer, RedisChannel channel, Action<RedisChannel, RedisValue>? onMessage, TimeSpan timeout, MonotonicClock clock) =>
         IsDoneAsync(() => multiplexer.UnsubscribeAsync(channel, onMessage).WaitAsync(timeout, clock.Provider));

@@ -7,18 +7,19 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Provides the connection for messages. Scripts publish on channels without a prefix, but a client with a channel prefix subscribes to others.
-/// If the application's client has a prefix, a second connection with the same settings and without the prefix receives the messages.
+/// Provides the pub/sub connection. Scripts publish to channels without a prefix, but a client with a channel prefix subscribes to different channels.
+/// If the application's client has a prefix, a second connection with the same settings but without the prefix receives the messages.
 /// </summary>
 internal static class MessageConnection
 {
-    /// <summary>Returns the same connection, or another one, which the caller must close.</summary>
-    /// <param name="connection">The connection for calls.</param>
-    /// <param name="client">The application's client. Null if the connection is our own.</param>
-    /// <param name="credentials">The credentials of another connection.</param>
+    /// <summary>Returns <paramref name="connection"/>, or a second connection that the caller must close.</summary>
+    /// <param name="connection">The connection for commands.</param>
+    /// <param name="client">The application's client, or null if the connection is library-managed.</param>
+    /// <param name="credentials">The credentials for a second connection.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="logger">The logger.</param>
-    public static RedisConnection Beside(RedisConnection connection, IConnectionMultiplexer? client, ClientCredentials credentials, MonotonicClock clock, ILogger logger)
+    public static RedisConnection Beside(
+        RedisConnection connection, IConnectionMultiplexer? client, ClientCredentials credentials, MonotonicClock clock, ILogger logger)
     {
         if (client is null || SettingsWithoutPrefix(client, logger) is not { } settings)
             return connection;
@@ -35,11 +36,11 @@ internal static class MessageConnection
         }
         catch (Exception)
         {
-            // Without messages, a waiter finds its grant by asking, and a holder notices a loss at its renewal.
+            // Without messages, a waiter detects a handoff by polling, and a holder detects a loss at its next renewal.
         }
     }
 
-    /// <summary>Returns null if there is no prefix, or if the settings are unknown.</summary>
+    /// <summary>Returns the client's connection string without its channel prefix, or null if it has no prefix or its settings are unknown.</summary>
     private static string? SettingsWithoutPrefix(IConnectionMultiplexer client, ILogger logger)
     {
         if (string.IsNullOrEmpty(client.Configuration))
@@ -48,7 +49,7 @@ internal static class MessageConnection
         if ((string?)settings.ChannelPrefix is not { Length: > 0 } prefix)
             return null;
 
-        // If the password contains a comma, the client takes the rest of it for an address. Never connect to that address.
+        // If the password contains a comma, the client parses the rest of it as an address. Never connect to that address.
         if (!settings.EndPoints.ToHashSet().SetEquals(client.GetEndPoints(configuredOnly: true)))
         {
             logger.MessagesUnheard(prefix);

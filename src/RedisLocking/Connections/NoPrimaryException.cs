@@ -1,4 +1,4 @@
 namespace RedisLocking.Connections;
 
-/// <summary>The Sentinels named no primary that can be used now. The message contains the reason. Nothing was sent, and the next attempt may find one.</summary>
+/// <summary>The exception that is thrown if the Sentinels report no usable primary. No command was sent, and the next attempt might succeed.</summary>
 internal sealed class NoPrimaryException(string message) : Exception(message);

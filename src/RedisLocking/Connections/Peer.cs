@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>A server that Sentinels named, with its own connection.</summary>
+/// <summary>Represents a server that the Sentinels reported as the primary, with a dedicated connection.</summary>
 internal sealed class Peer(ClientFactory factory) : IAsyncDisposable
 {
     private readonly Task<IConnectionMultiplexer> _connecting = factory.ConnectAsync();
@@ -14,16 +14,19 @@ internal sealed class Peer(ClientFactory factory) : IAsyncDisposable
 
     public EndPoint EndPoint => factory.Options.EndPoints[0];
 
-    /// <summary>The client. Available only after the server has answered once.</summary>
+    /// <summary>Gets the client. Read this property only after the server has responded once.</summary>
     public IConnectionMultiplexer Multiplexer => _connecting.Result;
 
-    /// <summary>Whether the first attempt to connect has ended, and there is no connection now. A Sentinel that promotes a server closes the connections of its clients.</summary>
+    /// <summary>
+    /// Gets whether the first connection attempt has completed and the client is now disconnected. When a Sentinel promotes a server, it closes
+    /// that server's client connections.
+    /// </summary>
     public bool IsCutOff => _connecting is { IsCompleted: true } connected && (!connected.IsCompletedSuccessfully || !connected.Result.IsConnected);
 
-    /// <summary>Why the server has refused to tell its role. Null if it has not refused.</summary>
+    /// <summary>Gets the reason why the server rejected the role query, or null if it didn't.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Asks whether the server is a primary. Returns false while it is not connected. Concurrent callers share one call.</summary>
+    /// <summary>Queries whether the server is a primary. Returns false while it isn't connected. Concurrent callers share one query.</summary>
     public Task<bool> IsPrimaryAsync()
     {
         if (_asking.IsCompleted)

@@ -8,22 +8,22 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Connects only to the server that the Sentinels name as the primary. A former primary that comes back accepts writes until it is reconfigured,
-/// and these writes are lost. A newly named server is connected at once, and used as soon as it reports itself as a primary. A client of the same
-/// primary that is stuck or refused is replaced in the same way (see <see cref="ClientWatch"/>).
+/// Connects only to the server that the Sentinels report as the primary. A previous primary that comes back accepts writes until it's reconfigured,
+/// and those writes are lost. A newly reported server is connected immediately, and is used as soon as it confirms that it's a primary. A client
+/// of the same primary that is stuck or can't authenticate is replaced in the same way (compare <see cref="ClientWatch"/>).
 /// </summary>
 internal sealed class PrimaryFollower : IAsyncDisposable
 {
-    // During a problem: the shortest interval between questions to the Sentinels and the next primary, and the timeout of their answers.
+    // While there is a problem, this is the minimum interval between checks, and the timeout for a server's reply to the role query.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
-    // Without a problem, in case an event was missed. A primary that is cut off from its Sentinels but not from us is used for this long.
+    // Polling covers missed events. A primary that is cut off from its Sentinels, but not from this process, is used for up to this long.
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
-    // For the first call, which must connect.
+    // The timeout of the first role query, which includes connecting.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
-    // For callers that got the former connection just before it was replaced.
+    // The previous client stays open for this long, for callers that obtained it just before it was replaced.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _closing = new();
@@ -47,14 +47,14 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         _sentinels = new SentinelGroup(factory, LookAgain, clock);
     }
 
-    /// <summary>Passes on the connection to the next primary. Returns false if it is no longer needed.</summary>
+    /// <summary>Gets or sets the callback that receives the client of the next primary. It returns false if the connection was closed.</summary>
     public Func<IConnectionMultiplexer, bool> OnMoved { get; set; } = static _ => false;
 
-    /// <summary>Why a new client could not be set up or log in, at the primary or at a Sentinel. Null if there is no such problem.</summary>
+    /// <summary>Gets the reason why a new client for the primary or a Sentinel couldn't be configured or authenticated, or null.</summary>
     public string? Trouble => _next?.Factory.Trouble ?? _sentinels.Trouble;
 
-    /// <summary>Connects to the primary, and follows it from then on. Must be called once at a time, until it succeeds.</summary>
-    /// <exception cref="NoPrimaryException">The Sentinels name no primary, or it cannot be reached. The message says which.</exception>
+    /// <summary>Connects to the primary, and tracks it from then on. Calls must not overlap, and must stop after the first success.</summary>
+    /// <exception cref="NoPrimaryException">The Sentinels report no primary, or it's unreachable.</exception>
     public Task<IConnectionMultiplexer> OpenAsync()
     {
         var opening = OpenOnceAsync();
@@ -86,10 +86,11 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         {
             var why = named.Refusal is { } refusal ? $": {refusal}" : "";
             throw new NoPrimaryException(
-                $"{EndPointText.Of(answer.Primary)}, which the Sentinels name as the primary of '{_sentinels.Service}', does not answer as one{why}");
+                $"{EndPointText.Of(answer.Primary)}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{why}");
         }
 
-        (_primary, _next) = (_next, null);
+        _primary = _next;
+        _next = null;
         _following = FollowAsync();
         return _primary!.Multiplexer;
     }
@@ -121,7 +122,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
                     return !answer.Changing;
                 }
 
-                // The client gets some time to recover. After that it may be stuck, and another one is tried beside it.
+                // The client gets some time to recover. After that, it might be stuck, so a new client is tried concurrently.
                 _silentSince ??= _clock.Now;
                 if (_clock.Now - _silentSince < ServerQuestion.AnswerTimeout)
                     return false;
@@ -135,7 +136,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         }
         catch (NoPrimaryException)
         {
-            // No Sentinel answers, but the primary may still work.
+            // No Sentinel responds, but the primary might still work.
             return false;
         }
     }
@@ -146,7 +147,9 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         var former = _primary!;
         if (!OnMoved(next.Multiplexer))
             return;
-        (_primary, _next, _silentSince) = (next, null, null);
+        _primary = next;
+        _next = null;
+        _silentSince = null;
         if (next.EndPoint.Equals(former.EndPoint))
             _logger.ClientReplaced(EndPointText.Of(next.EndPoint));
         else if (_logger.IsEnabled(LogLevel.Information))
@@ -160,13 +163,14 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         await former.DisposeAsync().ConfigureAwait(false);
     }
 
-    // A connection that was cut is replaced, because the client would wait before it tries again.
+    // A disconnected client is replaced, because it would wait before it reconnects.
     private async ValueTask<Peer> NextAsync(EndPoint endPoint)
     {
         var same = endPoint.Equals(_next?.EndPoint) ? _next : null;
         if (same is { IsCutOff: false })
             return same;
-        var (dropped, next) = (_next, new Peer(same?.Factory ?? _factory.For(ConnectionText.OfPrimary(_factory.Options, endPoint))));
+        var dropped = _next;
+        var next = new Peer(same?.Factory ?? _factory.For(ConnectionText.OfPrimary(_factory.Options, endPoint)));
         _next = next;
         if (dropped is not null)
             await dropped.DisposeAsync().ConfigureAwait(false);

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Lets the client ask its servers which of them is the primary, or has a slot. By itself, the client asks once a minute and when a connection
-/// fails, which is before another server is promoted.
+/// Makes the client rediscover which server is the primary or owns a slot. Otherwise, the client does so only once a minute and when a
+/// connection fails, which is before another server is promoted.
 /// </summary>
 internal sealed class PrimarySearch(MonotonicClock clock)
 {
@@ -14,7 +14,7 @@ internal sealed class PrimarySearch(MonotonicClock clock)
     private int _searching;
     private TimeSpan _notBefore;
 
-    /// <summary>Starts a search, unless one is running or has just ended. Every failed call comes here.</summary>
+    /// <summary>Starts a search, unless one is running or started very recently. Called for every call that finds no primary.</summary>
     public void Begin(IConnectionMultiplexer multiplexer)
     {
         if (Interlocked.Exchange(ref _searching, 1) == 0)
@@ -34,7 +34,7 @@ internal sealed class PrimarySearch(MonotonicClock clock)
         }
         catch (Exception)
         {
-            // No server answered. The next failed call starts another search.
+            // No server responded. The next failed call starts another search.
         }
         finally
         {

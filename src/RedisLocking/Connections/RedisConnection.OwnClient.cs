@@ -7,27 +7,42 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-// The parts that create our own client and keep it with the primary.
+// This part creates a library-managed client and keeps it connected to the primary.
 internal sealed partial class RedisConnection
 {
-    /// <summary>Why calls find no server, if the client's own errors do not tell: a refused login, a failed setup, or a view that is wrong. Otherwise null.</summary>
-    public string? Diagnosis =>
-        Current is not { } client ? Trouble()
-        : (client.GetServers().All(static server => server.IsConnected) ? null : Trouble()) ?? (Follower is null ? ClientView.Diagnose(client, _ours) : null);
+    /// <summary>
+    /// Gets a reason for failed calls that the client's own errors don't reveal, or null if there is none. Examples are a rejected login, a
+    /// failed setup, and outdated information about the servers.
+    /// </summary>
+    public string? Diagnosis
+    {
+        get
+        {
+            if (Current is not { } client)
+                return Trouble();
 
-    /// <summary>The client for renewals and synchronous calls while the thread pool is blocked. Null for the application's client.</summary>
+            var isFullyConnected = client.GetServers().All(static server => server.IsConnected);
+            if (!isFullyConnected && Trouble() is { } setupFailure)
+                return setupFailure;
+            return Follower is null ? ClientView.Diagnose(client, _ours) : null;
+        }
+    }
+
+    /// <summary>
+    /// Gets the client for renewals and synchronous calls while the thread pool is blocked, or null for an application-managed client.
+    /// </summary>
     public SpareClient? Spare { get; private init; }
 
-    /// <summary>Finds the primary through Sentinels. Null without Sentinels.</summary>
+    /// <summary>Gets the object that finds the primary through Sentinels, or null if there are no Sentinels.</summary>
     private PrimaryFollower? Follower { get; init; }
 
-    /// <summary>Replaces our client if a new one does better. Null for the application's client, and with Sentinels.</summary>
+    /// <summary>Gets the object that replaces a faulty client, or null for an application-managed client or with Sentinels.</summary>
     private ClientWatch? Watch { get; init; }
 
-    /// <summary>Null if <see cref="Watch"/> is null.</summary>
+    /// <summary>Gets the object that detects a demoted primary, or null if <see cref="Watch"/> is null.</summary>
     private RoleCheck? Role { get; init; }
 
-    /// <summary>Returns why a new client could not be set up or log in.</summary>
+    /// <summary>Gets a function that returns the reason why a new client couldn't be configured or authenticated.</summary>
     private Func<string?> Trouble { get; init; } = static () => null;
 
     public static RedisConnection To(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default)
@@ -47,11 +62,14 @@ internal sealed partial class RedisConnection
         return connection;
     }
 
-    /// <summary>The client for a call that is sent now. A <see cref="BlockedThread"/> gets the spare one, whose answers need no thread of the pool.</summary>
+    /// <summary>
+    /// Returns the client for a call from the current thread. A <see cref="BlockedThread"/> gets the spare client if it's usable, because that
+    /// client receives replies without the thread pool.
+    /// </summary>
     /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
     public IConnectionMultiplexer ForThisThread(IConnectionMultiplexer client) => BlockedThread.Current is null ? client : Spare?.Replacing(client) ?? client;
 
-    /// <summary>Checks that our client is still with a primary. Calls do this by themselves, but subscriptions do not.</summary>
+    /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>
     public void CheckRole()
     {
         if (Current is { } multiplexer)

@@ -5,11 +5,24 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>
-/// The connection to Redis: the application's own client, or ours. Our client is opened when the host starts, or by the first
-/// call. After a failed attempt, the next call tries again. Our client is also replaced if a new one does better
-/// (<see cref="ClientWatch"/>), so callers must not keep the result of <see cref="OpenAsync"/>.
-/// </summary>
+/// <summary>Represents the connection to Redis, through either an application-managed or a library-managed client.</summary>
+/// <remarks>
+/// <para>The connection is in one of these states, which <c>_opening</c> and <c>_disposed</c> represent:</para>
+/// <list type="bullet">
+/// <item><b>Not opened</b>: there was no attempt yet, or the last one threw. The next <see cref="OpenAsync"/> starts a new attempt.</item>
+/// <item><b>Opening</b>: all callers share one attempt.</item>
+/// <item><b>Open</b>: <see cref="Current"/> returns the client. It isn't necessarily connected, because it reconnects automatically.</item>
+/// <item><b>Disposed</b>: <see cref="OpenAsync"/> fails. This state is final.</item>
+/// </list>
+/// <para>These invariants apply:</para>
+/// <list type="bullet">
+/// <item>An application-managed client is never replaced or closed.</item>
+/// <item>A library-managed client can be replaced at any time by <see cref="ClientWatch"/> or, with Sentinels, by <see cref="PrimaryFollower"/>.
+/// Callers must therefore not cache the result of <see cref="OpenAsync"/>.</item>
+/// <item>The state is assigned only under <c>_gate</c>, but connecting and the callbacks run outside it.</item>
+/// <item>Callbacks must be registered before the first call, because their lists aren't synchronized.</item>
+/// </list>
+/// </remarks>
 internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 {
     private readonly Lock _gate = new();
@@ -42,7 +55,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     public static RedisConnection Of(IConnectionMultiplexer multiplexer, MonotonicClock clock, ILogger logger) =>
         new(() => Task.FromResult(multiplexer), () => multiplexer.GetDatabase().Database, ours: false, clock, logger);
 
-    /// <summary>The client, which may still be connecting. The attempt continues even if the caller stops waiting.</summary>
+    /// <summary>Returns the client, which might still be connecting. The attempt continues even if the caller stops waiting.</summary>
     public Task<IConnectionMultiplexer> OpenAsync()
     {
         var opening = Volatile.Read(ref _opening);
@@ -62,16 +75,16 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>The client, if it was already opened.</summary>
+    /// <summary>Gets the client, or null if it hasn't been opened yet.</summary>
     public IConnectionMultiplexer? Current => Volatile.Read(ref _opening) is { IsCompletedSuccessfully: true } opened ? opened.Result : null;
 
-    /// <summary>Whether a client has ever been connected.</summary>
+    /// <summary>Gets whether a client has ever been connected.</summary>
     public bool WasConnected { get; private set; }
 
-    /// <summary>Completes when a connection was restored or lost after this call.</summary>
+    /// <summary>Returns a task that completes the next time that a connection is opened, restored, reconfigured or lost.</summary>
     public Task NextChangeAsync() => Volatile.Read(ref _changed).Task;
 
-    /// <summary>Called when a call found no primary. Searches for it, unless a search is running.</summary>
+    /// <summary>Starts a search for the primary, unless one is running. Called when a call found no primary.</summary>
     public void LookForPrimary()
     {
         OnUnanswered();
@@ -79,7 +92,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
             _search.Begin(multiplexer);
     }
 
-    /// <summary>Called when a call was not answered. Checks whether the client is stuck.</summary>
+    /// <summary>Checks whether the client is stuck. Called when a call received no reply.</summary>
     public void OnUnanswered()
     {
         Follower?.LookAgain();
@@ -89,17 +102,17 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
     public ClusterDetection Cluster { get; } = new();
 
-    /// <summary>Adds an action that runs when a client was opened. Call it before the first call.</summary>
+    /// <summary>Registers a callback that runs when a client is opened or replaced.</summary>
     public void WhenOpened(Action<IConnectionMultiplexer> act) => _whenOpened.Add(act);
 
-    /// <summary>Adds an action that runs when a connection was restored or the primary has changed, because the server may be another one. Call it before the first call.</summary>
+    /// <summary>Registers a callback that runs when a connection is restored or the primary changes. The server might then be a different one.</summary>
     public void WhenRestored(Action act) => _whenRestored.Add(act);
 
-    /// <summary>Adds an action that runs when a connection was restored or lost. Call it before the first call.</summary>
+    /// <summary>Registers a callback that runs when a connection is opened, restored, reconfigured or lost.</summary>
     public void WhenChanged(Action act) => _whenChanged.Add(act);
 
-    /// <summary>Logs a warning from now on if a primary may evict keys. Call it before the first call.</summary>
-    /// <param name="victims">What the server would evict, and the consequence.</param>
+    /// <summary>Enables a warning for primaries that might evict keys. Call this method before the first call to Redis.</summary>
+    /// <param name="victims">The part of the warning that describes the data that the server would evict, and the consequence.</param>
     public void WarnOfEviction(string victims)
     {
         Eviction = new EvictionCheck(victims, _clock, _logger);
@@ -107,13 +120,13 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         WhenRestored(Eviction.OnRestored);
     }
 
-    /// <summary>Null unless <see cref="WarnOfEviction"/> was called.</summary>
+    /// <summary>Gets the eviction check, or null if <see cref="WarnOfEviction"/> wasn't called.</summary>
     public EvictionCheck? Eviction { get; private set; }
 
-    /// <summary>The logical database of the calls. Messages reach the clients of all databases.</summary>
+    /// <summary>Gets the logical database for commands. Pub/sub messages reach the clients of all databases.</summary>
     public int Database => _database();
 
-    /// <summary>Whether the client is our own. It is then closed with this object.</summary>
+    /// <summary>Gets whether the client is library-managed, in which case it's closed together with this object.</summary>
     public bool IsOurs => _ours;
 
     public void Dispose()
@@ -133,7 +146,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
     private async Task<IConnectionMultiplexer> OpenOnceAsync()
     {
-        // Connecting and the actions below must run outside the lock.
+        // Connecting and the callbacks must run outside the gate, which the caller holds.
         await BlockedThread.Yield();
         var multiplexer = await _open().ConfigureAwait(false);
         Subscribe(multiplexer);
@@ -150,7 +163,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         return multiplexer;
     }
 
-    /// <summary>Uses another client from now on, for the same or another primary. Returns false if this object is closed.</summary>
+    /// <summary>Switches to another client, for the same or a different primary. Returns false if this object is disposed.</summary>
     private bool MoveTo(IConnectionMultiplexer multiplexer)
     {
         IConnectionMultiplexer? former;
@@ -236,8 +249,11 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
             act();
     }
 
-    private Task ClosePartsAsync() =>
-        Task.WhenAll(new IAsyncDisposable?[] { Follower, Watch, Spare, Eviction }.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));
+    private Task ClosePartsAsync()
+    {
+        IAsyncDisposable?[] parts = [Follower, Watch, Spare, Eviction];
+        return Task.WhenAll(parts.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));
+    }
 
     private IConnectionMultiplexer? CloseOnce()
     {

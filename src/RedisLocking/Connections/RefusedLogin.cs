@@ -5,19 +5,19 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Finds out whether the login of a new client was refused. A client remembers only its first failure after it was last connected. If the server
-/// closes a connection and refuses the next login, only a new client can therefore tell.
+/// Determines whether Redis rejected the login of a new client. A client records only its first failure after it was last connected. If the
+/// server closes a connection and then rejects the next login, only a new client reveals the rejection.
 /// </summary>
 internal static class RefusedLogin
 {
-    /// <summary>Why there is no connection if Redis accepts the login, but refuses the command with which the client tests the connection.</summary>
+    /// <summary>The message for when Redis accepts the login, but rejects the command with which the client tests the connection.</summary>
     public const string RefusedHandshake = "the Redis user lacks a permission, +@connection, without which no client can connect";
 
-    // The client ends its attempt to connect just before it records the failure. In real time, because an injected clock may stand still.
+    // The client completes its connection attempt just before it records the failure. This is real time, because an injected clock might be frozen.
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10);
     private const int MostMoments = 10;
 
-    /// <summary>The refusal for people. Null if the client is connected, or has failed for another reason.</summary>
+    /// <summary>Describes the rejection. Returns null if the client is connected or failed for another reason.</summary>
     public static async Task<string?> ExplainAsync(IConnectionMultiplexer client, ClientCredentials credentials, string? password)
     {
         for (var moments = 0; moments < MostMoments && !client.IsConnected; moments++)
@@ -30,7 +30,7 @@ internal static class RefusedLogin
         return null;
     }
 
-    // Without a connection, a call fails at once, with the recorded failure as its cause.
+    // Without a connection, a call fails immediately, and its inner exception is the recorded failure.
     private static async Task<Exception?> RecordedFailureAsync(IConnectionMultiplexer client)
     {
         try
@@ -49,7 +49,7 @@ internal static class RefusedLogin
         null => null,
         AuthenticationException => $"the TLS handshake with Redis failed ({failure.Message.TrimEnd('.')})",
         _ when failure.Message.Contains("NOAUTH", StringComparison.Ordinal) =>
-            $"Redis refused the login, because the user or the password from {credentials.Source} is missing, wrong or expired"
+            $"Redis rejected the login, because the user or the password from {credentials.Source} is missing, wrong or expired"
             + GetAdvice(credentials, password),
         _ when failure.Message.Contains("NOPERM", StringComparison.Ordinal) => RefusedHandshake,
         _ => Explain(failure.InnerException, credentials, password),

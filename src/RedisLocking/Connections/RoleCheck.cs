@@ -4,10 +4,10 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Notices that the primary has become a replica, if the process only reads. A replica refuses writes, but it answers observers and watches, even when
-/// it no longer gets any changes. The client itself asks for the role once a minute. An idle connection causes no command here.
+/// Detects that the primary has become a replica in a process that only reads. A replica rejects writes, but still serves observers and watches, even
+/// if it no longer receives changes. The client itself checks the role only once a minute. This class sends no commands on an idle connection.
 /// </summary>
-/// <param name="onReplica">Called if the client takes a replica for the primary.</param>
+/// <param name="onReplica">Called if a server that the client treats as a primary is a replica.</param>
 /// <param name="clock">The clock.</param>
 internal sealed class RoleCheck(Action onReplica, MonotonicClock clock)
 {
@@ -15,11 +15,16 @@ internal sealed class RoleCheck(Action onReplica, MonotonicClock clock)
 
     private long _dueTicks = (clock.Now + Interval).Ticks;
 
-    /// <summary>Called for each use of the client. Asks in the background, at most once in <see cref="Interval"/>.</summary>
+    /// <summary>Queries the role in the background, at most once per <see cref="Interval"/>. Called for each use of the client.</summary>
     public void OnUsed(IConnectionMultiplexer client)
     {
-        var (now, due) = (clock.Now, Volatile.Read(ref _dueTicks));
-        if (now.Ticks >= due && Interlocked.CompareExchange(ref _dueTicks, (now + Interval).Ticks, due) == due)
+        var now = clock.Now;
+        var due = Volatile.Read(ref _dueTicks);
+        if (now.Ticks < due)
+            return;
+
+        var previous = Interlocked.CompareExchange(ref _dueTicks, (now + Interval).Ticks, due);
+        if (previous == due)
             _ = AskAsync(client);
     }
 
@@ -27,7 +32,7 @@ internal sealed class RoleCheck(Action onReplica, MonotonicClock clock)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-        // A replica in a Cluster redirects reads too.
+        // Cluster nodes need no check, because a replica in a Cluster also redirects reads.
         foreach (var server in ClientView.Primaries(client).Where(static server => server.ServerType == ServerType.Standalone))
         {
             if (!await ServerQuestion.IsPrimaryAsync(server, clock, CancellationToken.None).ConfigureAwait(false))

@@ -5,18 +5,18 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>The answer of a Sentinel about a service.</summary>
+/// <summary>Represents a Sentinel's reply about a service.</summary>
 /// <param name="Primary">The server that accepts writes, or soon will.</param>
-/// <param name="Epoch">A number that rises with every failover. If two Sentinels disagree, the one with the lower number is outdated.</param>
-/// <param name="Changing">Whether a failover is due or in progress, so that the answer will change soon.</param>
-/// <param name="Chosen">Whether this Sentinel is promoting the primary at the moment. The other Sentinels do not know it yet.</param>
+/// <param name="Epoch">A number that increases with every failover. If two Sentinels disagree, the one with the lower number is outdated.</param>
+/// <param name="Changing">Whether a failover is imminent or in progress, so that the primary will change soon.</param>
+/// <param name="Chosen">Whether this Sentinel is currently promoting the server. The other Sentinels don't report it yet.</param>
 internal readonly record struct SentinelAnswer(EndPoint Primary, long Epoch, bool Changing, bool Chosen)
 {
-    /// <summary>Whether this answer is newer than the other one.</summary>
+    /// <summary>Determines whether this reply is more recent than the other one.</summary>
     public bool KnowsMoreThan(SentinelAnswer other) => Epoch > other.Epoch || (Epoch == other.Epoch && Chosen && !other.Chosen);
 }
 
-/// <summary>A Sentinel with its own connection, which stays open to receive events about failovers.</summary>
+/// <summary>Represents a Sentinel with a dedicated connection, which stays open to receive failover events.</summary>
 internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicClock clock) : IAsyncDisposable
 {
     private readonly EndPoint _endPoint = factory.Options.EndPoints[0];
@@ -29,9 +29,9 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
     /// <inheritdoc cref="ClientFactory.Trouble"/>
     public string? Trouble => factory.Trouble;
 
-    /// <summary>Asks for the primary of the service. Waits for an unanswered question instead of asking again.</summary>
-    /// <exception cref="RedisServerException">The Sentinel does not know the service, or refuses to answer.</exception>
-    /// <exception cref="NoPrimaryException">The Sentinel cannot be reached now.</exception>
+    /// <summary>Queries the primary of the service. If a query is pending, returns that query instead of sending another.</summary>
+    /// <exception cref="RedisServerException">The Sentinel doesn't monitor the service, or rejects the query.</exception>
+    /// <exception cref="NoPrimaryException">The Sentinel is unreachable.</exception>
     public Task<SentinelAnswer> AskAsync(string service)
     {
         if (_asking is null or { IsCompleted: true })
@@ -48,14 +48,18 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
             throw new NoPrimaryException("not connected");
 
         var server = multiplexer.GetServer(_endPoint);
-        var told = (await server.SentinelMasterAsync(service).ConfigureAwait(false)).ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
-        var changing = told["flags"].Contains("failover_in_progress", StringComparison.Ordinal) || told["flags"].Contains("o_down", StringComparison.Ordinal);
-        var chosen = changing ? await ChosenAsync(server, service).ConfigureAwait(false) : null;
-        return new SentinelAnswer(chosen ?? Address(told["ip"], told["port"]), long.Parse(told["config-epoch"], CultureInfo.InvariantCulture), changing, chosen is not null);
+        var reply = await server.SentinelMasterAsync(service).ConfigureAwait(false);
+        var fields = reply.ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
+        var flags = fields["flags"];
+        var isChanging = flags.Contains("failover_in_progress", StringComparison.Ordinal) || flags.Contains("o_down", StringComparison.Ordinal);
+        var promoted = isChanging ? await ChosenAsync(server, service).ConfigureAwait(false) : null;
+        var primary = promoted ?? Address(fields["ip"], fields["port"]);
+        var epoch = long.Parse(fields["config-epoch"], CultureInfo.InvariantCulture);
+        return new SentinelAnswer(primary, epoch, isChanging, promoted is not null);
     }
 
-    // The Sentinel that leads a failover names the old primary until the new one has answered, up to a second after the promotion. But it
-    // marks the replica that it has chosen before that.
+    // The Sentinel that leads a failover reports the previous primary until the new one has responded, up to a second after the promotion.
+    // However, it flags the selected replica earlier.
     private static async Task<EndPoint?> ChosenAsync(IServer sentinel, string service)
     {
         foreach (var replica in await sentinel.SentinelReplicasAsync(service).ConfigureAwait(false))
@@ -76,12 +80,16 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
 
     private Task<IConnectionMultiplexer> ConnectAsync()
     {
-        // A client connects again by itself, but only with the credentials that it has.
-        var mayBeRefused = factory.CanCredentialsChange && _connecting is { IsCompleted: true } && !IsConnected && clock.Now - _connectingSince >= ServerQuestion.AnswerTimeout;
+        // A client reconnects automatically, but only with the credentials that it was created with.
+        var mayBeRefused = factory.CanCredentialsChange
+            && _connecting is { IsCompleted: true }
+            && !IsConnected
+            && clock.Now - _connectingSince >= ServerQuestion.AnswerTimeout;
         if (_connecting is null or { IsFaulted: true } or { IsCanceled: true } || mayBeRefused)
         {
             _ = ClientClosing.AbortAsync(_connecting);
-            (_connecting, _connectingSince) = (ConnectOnceAsync(), clock.Now);
+            _connecting = ConnectOnceAsync();
+            _connectingSince = clock.Now;
         }
 
         return _connecting;
@@ -92,10 +100,10 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
         var multiplexer = await factory.ConnectAsync().ConfigureAwait(false);
         multiplexer.ConnectionFailed += (_, _) => onEvent();
 
-        // Events that were sent while the connection was lost are missing.
+        // Events that were published while the connection was down have been missed.
         multiplexer.ConnectionRestored += (_, _) => onEvent();
 
-        // Subscribes to all events, because there are few, and a failover consists of several. The Sentinel is also asked at an interval.
+        // Subscribe to all events, because they're rare and a failover consists of multiple events. The Sentinel is also polled.
         _ = multiplexer.TrySubscribeAsync(new RedisChannel("*", RedisChannel.PatternMode.Pattern), (_, _) => onEvent());
         return multiplexer;
     }

@@ -3,12 +3,12 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>The Sentinels of a connection string, and the service that they are asked about.</summary>
+/// <summary>Queries the Sentinels of a connection string for the primary of its service.</summary>
 internal sealed class SentinelGroup : IAsyncDisposable
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
-    // The first answer is usually correct. A Sentinel with newer information has little time to answer.
+    // The first reply is usually correct, so a Sentinel with newer information gets only this much additional time.
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly Sentinel[] _sentinels;
@@ -28,13 +28,23 @@ internal sealed class SentinelGroup : IAsyncDisposable
 
     public string Service => _service;
 
-    /// <summary>Why the clients of the Sentinels could not be set up or log in. Null if one of them is connected, or if there is no such problem.</summary>
-    public string? Trouble => !_sentinels.Any(sentinel => sentinel.IsConnected) && _sentinels.Select(sentinel => sentinel.Trouble).OfType<string>().FirstOrDefault() is { } trouble
-        ? $"no Sentinel answers at {_names}: {trouble}"
-        : null;
+    /// <summary>
+    /// Gets the reason why the Sentinel clients couldn't be configured or authenticated, or null if one of them is connected or there is no such problem.
+    /// </summary>
+    public string? Trouble
+    {
+        get
+        {
+            if (_sentinels.Any(sentinel => sentinel.IsConnected))
+                return null;
 
-    /// <summary>Returns the newest answer of all Sentinels. Must be called once at a time.</summary>
-    /// <exception cref="NoPrimaryException">No Sentinel answers, or none knows the service. The message says which.</exception>
+            var failure = _sentinels.Select(sentinel => sentinel.Trouble).OfType<string>().FirstOrDefault();
+            return failure is null ? null : $"no Sentinel responds at {_names}: {failure}";
+        }
+    }
+
+    /// <summary>Returns the most recent reply among the Sentinels that respond in time. Calls must not overlap.</summary>
+    /// <exception cref="NoPrimaryException">No Sentinel responds, or none monitors the service.</exception>
     public async Task<SentinelAnswer> FindPrimaryAsync()
     {
         var asking = _sentinels.Select(sentinel => sentinel.AskAsync(_service)).ToList();
@@ -61,7 +71,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
             }
             catch (Exception)
             {
-                // This Sentinel cannot be reached, but another one may answer.
+                // This Sentinel is unreachable, but another one might respond.
             }
         }
 
@@ -77,8 +87,12 @@ internal sealed class SentinelGroup : IAsyncDisposable
             await sentinel.DisposeAsync().ConfigureAwait(false);
     }
 
-    private string Explain(string? refusal) =>
-        refusal is null ? Trouble ?? $"no Sentinel answers at {_names}"
-        : refusal.Contains("No such master", StringComparison.Ordinal) ? $"the Sentinels at {_names} know no service '{_service}', which is the serviceName of the connection string"
-        : $"the Sentinels at {_names} refuse to say who the primary is: '{refusal}'";
+    private string Explain(string? refusal)
+    {
+        if (refusal is null)
+            return Trouble ?? $"no Sentinel responds at {_names}";
+        return refusal.Contains("No such master", StringComparison.Ordinal)
+            ? $"the Sentinels at {_names} monitor no service '{_service}', which is the serviceName of the connection string"
+            : $"the Sentinels at {_names} rejected the query for the primary: '{refusal}'";
+    }
 }

@@ -3,18 +3,19 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Questions to a server that no caller waits for. A refusal or a missing answer is no error.</summary>
+/// <summary>Sends background queries to a server. A rejected or timed-out query is returned as a result instead of being thrown.</summary>
 internal static class ServerQuestion
 {
-    /// <summary>How long a server and the client have for an answer. Long enough for two or three attempts of the client to connect.</summary>
+    /// <summary>The default timeout for a reply. It allows the client two or three connection attempts.</summary>
     public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Asks, and waits for the answer until <see cref="AnswerTimeout"/> or a cancellation. Returns the answer or the failure.</summary>
+    /// <summary>Sends a query and waits at most <see cref="AnswerTimeout"/>. Returns either the reply or the exception.</summary>
     public static Task<(T? Answer, Exception? Failure)> AskAsync<T>(Func<Task<T>> ask, MonotonicClock clock, CancellationToken cancellationToken) =>
         AskAsync(ask, AnswerTimeout, clock, cancellationToken);
 
-    /// <summary>Same, with another timeout.</summary>
-    public static async Task<(T? Answer, Exception? Failure)> AskAsync<T>(Func<Task<T>> ask, TimeSpan timeout, MonotonicClock clock, CancellationToken cancellationToken)
+    /// <summary>Sends a query and waits at most <paramref name="timeout"/>. Returns either the reply or the exception.</summary>
+    public static async Task<(T? Answer, Exception? Failure)> AskAsync<T>(
+        Func<Task<T>> ask, TimeSpan timeout, MonotonicClock clock, CancellationToken cancellationToken)
     {
         Task<T>? answer = null;
         try
@@ -23,7 +24,7 @@ internal static class ServerQuestion
             var inTime = answer.WaitAsync(timeout, clock.Provider, cancellationToken);
             await ((Task)inTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // A starved thread pool may run the timeout before it passes on an answer that came in time.
+            // A starved thread pool might process the timeout before it delivers a reply that arrived in time.
             return (await (answer.IsCompleted ? answer : inTime).ConfigureAwait(false), null);
         }
         catch (Exception failure)
@@ -33,14 +34,14 @@ internal static class ServerQuestion
         }
     }
 
-    /// <summary>Whether the server is a primary. If it does not say, the client's opinion counts, which can be a minute old.</summary>
+    /// <summary>Queries whether the server is a primary. Without a reply, uses the client's cached role, which can be a minute old.</summary>
     public static async Task<bool> IsPrimaryAsync(IServer server, MonotonicClock clock, CancellationToken cancellationToken)
     {
         var (info, _) = await AskAsync(() => server.InfoRawAsync("replication"), clock, cancellationToken).ConfigureAwait(false);
         return Field(info, "role") is { } role ? role is "master" or "primary" : !server.IsReplica;
     }
 
-    /// <summary>A field of an answer to <c>INFO</c>. Null if it is missing.</summary>
+    /// <summary>Returns a field of an <c>INFO</c> reply, or null if it's missing.</summary>
     public static string? Field(string? info, string name)
     {
         foreach (var line in info.AsSpan().EnumerateLines())

@@ -5,12 +5,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// A second client beside our own. It sends renewals if the first client cannot, because all threads of the thread pool are blocked, and the
-/// calls of a <see cref="BlockedThread"/>. It uses <see cref="ClientThreads"/>. The first client does not, because calls are faster on the pool.
+/// Manages a second client in addition to the main library-managed client. It sends the calls of a <see cref="BlockedThread"/>, and renewals
+/// while all thread pool threads are blocked. It uses <see cref="ClientThreads"/>. The main client doesn't, because calls are faster on the pool.
 /// </summary>
 /// <remarks>
-/// It may be rarely used, so no failed call would show that it is stuck, refused or left with a former primary. It is therefore replaced together with
-/// the first client, and compared with it after either of them has lost a connection.
+/// The spare client might rarely be used, so no failed call would reveal that it's stuck, can't authenticate, or is connected to a previous primary.
+/// It's therefore replaced together with the main client, and compared with that client after either of them loses a connection.
 /// </remarks>
 internal sealed class SpareClient : IAsyncDisposable
 {
@@ -26,15 +26,19 @@ internal sealed class SpareClient : IAsyncDisposable
 
     public SpareClient(ClientFactory ofFirst, MonotonicClock clock)
     {
-        (_ofFirst, _clock) = (ofFirst, clock);
+        _ofFirst = ofFirst;
+        _clock = clock;
         _check = new BackgroundCheck(CompareAsync);
     }
 
-    /// <summary>The client. Null while it is not connected.</summary>
+    /// <summary>Gets the spare client, or null while it isn't connected.</summary>
     public IConnectionMultiplexer? Connected =>
         Volatile.Read(ref _connecting) is { IsCompletedSuccessfully: true, Result: { IsConnected: true } client } ? client : null;
 
-    /// <summary>The client, for a call that only it sends. Null while it is not connected, or may be with another server than <paramref name="first"/>.</summary>
+    /// <summary>
+    /// Returns the spare client for a call that the main client doesn't send. Returns null while it isn't connected, or might be connected to a
+    /// different server than <paramref name="first"/>.
+    /// </summary>
     public IConnectionMultiplexer? Replacing(IConnectionMultiplexer first)
     {
         lock (_gate)
@@ -47,8 +51,8 @@ internal sealed class SpareClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Called when the first client has lost a connection, and when it has a new one. The name may lead to another server now, while this
-    /// client stays with one that still grants locks. That does no harm to renewals.
+    /// Called when the main client loses a connection, and when it restores one. The DNS name might now resolve to a different server, while the
+    /// spare client stays connected to one that still grants locks. That is harmless for renewals.
     /// </summary>
     public void OnFirstInterrupted(bool isRestored)
     {
@@ -60,10 +64,10 @@ internal sealed class SpareClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether the client has ever been asked to send a call in place of the first one.</summary>
+    /// <summary>Gets whether the spare client has ever been requested for a call in place of the main client.</summary>
     public bool HasReplaced => Volatile.Read(ref _hasReplaced);
 
-    /// <summary>Called when a call was not answered, which this client may have sent.</summary>
+    /// <summary>Called when a call received no reply. The spare client might have sent that call.</summary>
     public void OnUnanswered()
     {
         if (HasReplaced)
@@ -80,7 +84,7 @@ internal sealed class SpareClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Called when the first client has connected again, possibly to another server behind the same name.</summary>
+    /// <summary>Schedules a comparison with the main client, which might have reconnected to a different server behind the same DNS name.</summary>
     public void Suspect() => _check.Request();
 
     public async ValueTask DisposeAsync()
@@ -111,7 +115,7 @@ internal sealed class SpareClient : IAsyncDisposable
         }
         finally
         {
-            // The name or the password may have changed since the first client has connected.
+            // The DNS record or the password might have changed since the main client connected.
             if (client is null || !ClientView.Primaries(client).Any())
                 Suspect();
         }
@@ -123,9 +127,16 @@ internal sealed class SpareClient : IAsyncDisposable
         if (closing.IsCancellationRequested || Volatile.Read(ref _connecting) is not { IsCompleted: true } spare)
             return;
 
-        var answers = spare.IsCompletedSuccessfully ? await ClientAnswers.AskServersAsync(spare.Result, _clock, closing).ConfigureAwait(false) : ClientAnswers.None;
-        if (answers.AreFlawless || !(await ClientAnswers.AskServersAsync(_first!, _clock, closing).ConfigureAwait(false)).AreBetterThan(answers))
+        var spareHealth = spare.IsCompletedSuccessfully
+            ? await ClientAnswers.AskServersAsync(spare.Result, _clock, closing).ConfigureAwait(false)
+            : ClientAnswers.None;
+        if (spareHealth.AreFlawless)
             return;
+
+        var mainHealth = await ClientAnswers.AskServersAsync(_first!, _clock, closing).ConfigureAwait(false);
+        if (!mainHealth.AreBetterThan(spareHealth))
+            return;
+
         lock (_gate)
         {
             if (spare == _connecting)

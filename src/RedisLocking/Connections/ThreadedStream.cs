@@ -4,11 +4,11 @@ using System.Threading.Tasks.Sources;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// A connection that is read on its own thread. The continuations of its reads run on the same thread. A <see cref="NetworkStream"/> needs a
-/// free thread of the thread pool for each read that must wait. Only one read is allowed at a time.
+/// Represents a network stream that is read on a dedicated thread, which also runs the continuations of its reads. A <see cref="NetworkStream"/>
+/// needs a free thread pool thread for each read that must wait. Only one read is allowed at a time.
 /// </summary>
-/// <param name="socket">The connection, which is closed with the stream.</param>
-/// <param name="onUsed">Called once: before the first write that blocks its thread, or when the stream is closed.</param>
+/// <param name="socket">The socket, which is closed together with the stream.</param>
+/// <param name="onUsed">Called once, before the first synchronous write or when the stream is closed.</param>
 internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : NetworkStream(socket, ownsSocket: true), IValueTaskSource<int>
 {
     private static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(10);
@@ -32,7 +32,7 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
 
     public override int Read(Span<byte> buffer)
     {
-        // Waits in the kernel. A receive would wait for the thread that watches all sockets, and allocate.
+        // Poll waits in the kernel. A receive would allocate, and would depend on the thread that monitors all sockets.
         while (!Socket.Poll(LongestPoll, SelectMode.SelectRead))
         {
         }
@@ -51,7 +51,7 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
 
     ValueTaskSourceStatus IValueTaskSource<int>.GetStatus(short token) => _read.GetStatus(token);
 
-    // The read begins here, because a result that came before the continuation would send that to the thread pool.
+    // The read starts here, because if it completed before the continuation was registered, the continuation would run on the thread pool.
     void IValueTaskSource<int>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
     {
         _read.OnCompleted(continuation, state, token, flags);

@@ -43,6 +43,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
         }
     }
 
+    /// <summary>Records the reloaded logins, and compares the remaining connection settings with the original ones.</summary>
     /// <returns>The names of the changed settings that require a restart, or null if there are none.</returns>
     private string? Apply_NeedsGate(IRedisOptions reloaded)
     {

@@ -5,7 +5,10 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Stops the start of an application that has no Redis, unless it has replaced the provider. A test may never need one.</summary>
+/// <summary>
+/// Makes the application fail to start if it has no connection string, unless it has replaced the provider. A host with a test server is exempt,
+/// because the test might never use a lock.
+/// </summary>
 internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsMonitor<RedisLockOptions> options) : IHostedService
 {
     public static InvalidOperationException Missing(string name) => new(
@@ -14,8 +17,9 @@ internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsM
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        if (options.CurrentValue is { ConnectionString: null, Quorum.Count: 0 } && !BuildTime.IsNow && !TestHost.HasTestServer(services))
-            _ = services.GetService<ILockProvider>(); // Only the factory of our provider throws.
+        var isMissing = options.CurrentValue is { ConnectionString: null, Quorum.Count: 0 };
+        if (isMissing && !BuildTime.IsNow && !TestHost.HasTestServer(services))
+            _ = services.GetService<ILockProvider>(); // This throws only if the Redis provider is still the registered one.
         return Task.CompletedTask;
     }
 

@@ -16,46 +16,48 @@ using StackExchange.Redis;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>
-/// Registers locks in Redis: an <see cref="ILockProvider"/> that lives as long as the application, and its
-/// <see cref="ILockAdministration"/>. An application with a host calls <c>builder.AddRedisLocks()</c> instead.
+/// Provides extension methods that register a Redis <see cref="ILockProvider"/> and its <see cref="ILockAdministration"/> as singletons.
+/// In an application with a host, call <c>builder.AddRedisLocks()</c> instead.
 /// </summary>
 /// <remarks>
-/// When the host starts, it checks the options and connects. It waits at most 3 s for Redis, and starts without it too. A call then throws
-/// <see cref="LockUnavailableException"/> if Redis does not answer.
+/// At startup, the host validates the options and connects. It waits at most 3 s for Redis, and then starts even without a connection.
+/// Operations throw <see cref="LockUnavailableException"/> while Redis is unavailable.
 /// </remarks>
 public static class RedisLockingServiceCollectionExtensions
 {
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton. It uses <see cref="RedisLockOptions.ConnectionString"/> if that is set, otherwise the
-    /// registered <see cref="IConnectionMultiplexer"/>, and otherwise <c>ConnectionStrings:Redis</c> of the configuration. The host connects when
-    /// it starts, and starts without Redis after at most 3 s.
+    /// registered <see cref="IConnectionMultiplexer"/>, and otherwise <c>ConnectionStrings:Redis</c> from the configuration. The host connects at
+    /// startup, and waits at most 3 s for Redis.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Action<RedisLockOptions>? configure = null) =>
         services.AddProvider(key: null, options => options.Configure(configure ?? (static _ => { })), connection: null);
 
     /// <summary>
-    /// Registers <see cref="ILockProvider"/> as a singleton, with its own connection to Redis. The host connects when it starts, and starts without
-    /// Redis after at most 3 s.
+    /// Registers <see cref="ILockProvider"/> as a singleton with a dedicated Redis connection. The host connects at startup, and waits at most
+    /// 3 s for Redis.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="connectionString">A connection string of StackExchange.Redis: <c>host:6379,password=…</c>. A <c>redis://</c> URL works too.</param>
-    /// <param name="configure">Sets other options.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="connectionString">A StackExchange.Redis connection string, such as <c>host:6379,password=…</c>, or a <c>redis://</c> URL.</param>
+    /// <param name="configure">A callback that configures the other options.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddRedisLocking(this IServiceCollection services, string connectionString, Action<RedisLockOptions>? configure = null) =>
+    public static IServiceCollection AddRedisLocking(
+        this IServiceCollection services, string connectionString, Action<RedisLockOptions>? configure = null) =>
         services.AddProvider(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
 
     /// <summary>
-    /// Registers <see cref="ILockProvider"/> as a singleton, on a connection of the application. The host connects when it starts, and starts
-    /// without Redis after at most 3 s.
+    /// Registers <see cref="ILockProvider"/> as a singleton that uses an application-managed connection. The host connects at startup, and waits
+    /// at most 3 s for Redis.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
+    /// <param name="services">The service collection.</param>
     /// <param name="connection">
-    /// Returns the connection. Called when the host starts, or when the provider is needed sooner. If it throws, the next use calls it again.
+    /// A factory that returns the connection. It's called at startup, or earlier if the provider is needed. If it throws, the next use calls it again.
     /// </param>
-    /// <param name="configure">Sets other options.</param>
+    /// <param name="configure">A callback that configures the other options.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddRedisLocking(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
+    public static IServiceCollection AddRedisLocking(
+        this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(connection);
         return services.AddProvider(key: null, options => options.Configure(configure ?? (static _ => { })), connection);
@@ -63,7 +65,7 @@ public static class RedisLockingServiceCollectionExtensions
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton, with options from a configuration section. Its keys are the properties of
-    /// <see cref="RedisLockOptions"/>. The host connects when it starts, and starts without Redis after at most 3 s.
+    /// <see cref="RedisLockOptions"/>. The host connects at startup, and waits at most 3 s for Redis.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, IConfiguration section)
@@ -73,28 +75,32 @@ public static class RedisLockingServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Same as <see cref="AddRedisLocking(IServiceCollection, string, Action{RedisLockOptions}?)"/>, but for
-    /// <c>[FromKeyedServices(key)]</c>, so that an application can use several Redis servers.
+    /// Registers a keyed <see cref="ILockProvider"/> with a dedicated connection, so that an application can use multiple Redis servers. Inject it
+    /// with <c>[FromKeyedServices(key)]</c>. See <see cref="AddRedisLocking(IServiceCollection, string, Action{RedisLockOptions}?)"/>.
     /// </summary>
-    public static IServiceCollection AddKeyedRedisLocking(this IServiceCollection services, object key, string connectionString, Action<RedisLockOptions>? configure = null)
+    public static IServiceCollection AddKeyedRedisLocking(
+        this IServiceCollection services, object key, string connectionString, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         return services.AddProvider(key, options => options.Configure(With(connectionString, configure)), connection: null);
     }
 
     /// <summary>
-    /// Same as
-    /// <see cref="AddRedisLocking(IServiceCollection, Func{IServiceProvider, IConnectionMultiplexer}, Action{RedisLockOptions}?)"/>,
-    /// but for <c>[FromKeyedServices(key)]</c>.
+    /// Registers a keyed <see cref="ILockProvider"/> that uses an application-managed connection. Inject it with <c>[FromKeyedServices(key)]</c>.
+    /// See <see cref="AddRedisLocking(IServiceCollection, Func{IServiceProvider, IConnectionMultiplexer}, Action{RedisLockOptions}?)"/>.
     /// </summary>
-    public static IServiceCollection AddKeyedRedisLocking(this IServiceCollection services, object key, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
+    public static IServiceCollection AddKeyedRedisLocking(
+        this IServiceCollection services, object key, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(connection);
         return services.AddProvider(key, options => options.Configure(configure ?? (static _ => { })), connection);
     }
 
-    /// <summary>Same as <see cref="AddRedisLocking(IServiceCollection, IConfiguration)"/>, but for <c>[FromKeyedServices(key)]</c>.</summary>
+    /// <summary>
+    /// Registers a keyed <see cref="ILockProvider"/> with options from a configuration section. Inject it with <c>[FromKeyedServices(key)]</c>.
+    /// See <see cref="AddRedisLocking(IServiceCollection, IConfiguration)"/>.
+    /// </summary>
     public static IServiceCollection AddKeyedRedisLocking(this IServiceCollection services, object key, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -134,7 +140,8 @@ public static class RedisLockingServiceCollectionExtensions
 
     private static void ReadSection(OptionsBuilder<RedisLockOptions> builder, IConfiguration section)
     {
-        builder.Services.AddSingleton<IOptionsChangeTokenSource<RedisLockOptions>>(new ConfigurationChangeTokenSource<RedisLockOptions>(builder.Name, section));
+        var changes = new ConfigurationChangeTokenSource<RedisLockOptions>(builder.Name, section);
+        builder.Services.AddSingleton<IOptionsChangeTokenSource<RedisLockOptions>>(changes);
         builder.Configure(options => RedisLockSection.Bind(section, options));
     }
 
@@ -144,17 +151,18 @@ public static class RedisLockingServiceCollectionExtensions
 
     private static IAnswerStore AnswersOf(ILockProvider locks) => ProviderFeatures.Find<IAnswerStore>(locks)
         ?? throw new InvalidOperationException(
-            $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which stores no answers. "
+            $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which has no idempotency store. "
             + $"Register an {nameof(IAnswerStore)} too.{AdviceForWrapper(locks)}");
 
     private static string AdviceForWrapper(ILockProvider locks) =>
-        locks is IServiceProvider ? "" : $" If it wraps another provider, let it implement {nameof(IServiceProvider)} and pass that call on.";
+        locks is IServiceProvider ? "" : $" If it wraps another provider, implement {nameof(IServiceProvider)} and forward the call to that provider.";
 
     private static bool MayBlockOrFail(IServiceProvider services, string name, bool hasFactory, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
         var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) is true;
-        return options.Quorum.Count == 0 && (hasFactory || ((isRegistered || connectionName is not null) && options.ConnectionString is null));
+        var mightUseApplicationClient = (isRegistered || connectionName is not null) && options.ConnectionString is null;
+        return options.Quorum.Count == 0 && (hasFactory || mightUseApplicationClient);
     }
 
     private static ILockProvider Make(
@@ -190,7 +198,9 @@ public static class RedisLockingServiceCollectionExtensions
             return new RedisLockProvider(multiplexer, options, time, loggers, meters);
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
-            ?? throw new InvalidOperationException($"RedisLocking has no Redis: set {nameof(RedisLockOptions)}.{nameof(RedisLockOptions.ConnectionString)} or {ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
+            ?? throw new InvalidOperationException(
+                $"RedisLocking has no Redis: set {nameof(RedisLockOptions)}.{nameof(RedisLockOptions.ConnectionString)} or "
+                + $"{ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
         return new RedisLockProvider(options, time, loggers, meters);
     }
 

@@ -8,22 +8,22 @@ using RedisLocking.DependencyInjection;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Sets up locks in Redis in the recommended way.</summary>
+/// <summary>Provides the recommended extension methods for setting up locks in Redis.</summary>
 public static class RedisLocksHostBuilderExtensions
 {
     /// <summary>
-    /// Registers <see cref="ILockProvider"/>, and makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints and MediatR requests, if
-    /// their packages are installed. The application's own validation still answers a request with a missing or odd value. An attribute
-    /// that can have no effect stops the start.
+    /// Registers <see cref="ILockProvider"/>, and enables <c>[Locked]</c> and <c>[Idempotent]</c> on endpoints and MediatR requests if
+    /// their packages are installed. Requests with a missing or invalid value are left to the application's validation. If an attribute
+    /// can't have any effect, the application fails to start.
     /// </summary>
-    /// <param name="builder">The builder of the host.</param>
+    /// <param name="builder">The host builder.</param>
     /// <param name="connectionName">
-    /// The name of the connection string in the configuration, which is read when it is needed. Null uses the registered
+    /// The name of the connection string in the configuration, which is read when it's needed, or null to use the registered
     /// <see cref="StackExchange.Redis.IConnectionMultiplexer"/>.
     /// </param>
-    /// <param name="configure">Sets options, after those of the configuration section <c>RedisLocking</c>.</param>
-    /// <remarks>The host connects when it starts, and starts without Redis after at most 3 s.</remarks>
-    /// <exception cref="ArgumentException"><paramref name="connectionName"/> is empty, or is a connection string and not its name.</exception>
+    /// <param name="configure">A callback that configures the options after the <c>RedisLocking</c> configuration section is applied.</param>
+    /// <remarks>The host connects at startup. It waits at most 3 s for Redis, and then starts even without a connection.</remarks>
+    /// <exception cref="ArgumentException"><paramref name="connectionName"/> is empty, or is a connection string instead of a name.</exception>
     public static IHostApplicationBuilder AddRedisLocks(
         this IHostApplicationBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
@@ -41,14 +41,20 @@ public static class RedisLocksHostBuilderExtensions
         return builder.ConfigureServices((_, services) => Add(services, name, configure));
     }
 
-    // The message does not repeat the text, because a connection string may have a password.
-    private static string? Checked(string? connectionName) =>
-        connectionName is null || (!string.IsNullOrWhiteSpace(connectionName) && !connectionName.AsSpan().ContainsAny(":,="))
-            ? connectionName
-            : throw new ArgumentException(
-                "AddRedisLocks takes the name of a connection string, such as \"Redis\" for ConnectionStrings:Redis of the configuration. "
-                + "To give the connection string itself, write AddRedisLocks(configure: options => options.ConnectionString = …).",
+    // The message doesn't include the argument, because a connection string might contain a password.
+    private static string? Checked(string? connectionName)
+    {
+        var isValid = connectionName is null || (!string.IsNullOrWhiteSpace(connectionName) && !connectionName.AsSpan().ContainsAny(":,="));
+        if (!isValid)
+        {
+            throw new ArgumentException(
+                "AddRedisLocks takes the name of a connection string, such as \"Redis\" for ConnectionStrings:Redis in the configuration. "
+                + "To specify the connection string itself, write AddRedisLocks(configure: options => options.ConnectionString = …).",
                 nameof(connectionName));
+        }
+
+        return connectionName;
+    }
 
     private static void Add(IServiceCollection services, string? connectionName, Action<RedisLockOptions>? configure)
     {
@@ -65,7 +71,7 @@ public static class RedisLocksHostBuilderExtensions
     private static void Configure(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure) => builder
         .Configure<IConfiguration>((options, configuration) =>
         {
-            // The binder sets every property, also one that the section lacks.
+            // The binder calls every property setter, even if the section lacks the key, so restore the flag afterward.
             var section = configuration.GetSection(RedisLockSection.DefaultName);
             var isBudgetChosen = options.IsBudgetChosen || section[nameof(options.LocalPassBudget)] is not null;
             RedisLockSection.Bind(section, options);

@@ -7,18 +7,18 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Connects to Redis when the host starts, because connecting can take the whole deadline of the first call on a busy machine.</summary>
+/// <summary>Connects to Redis at startup, because on a busy machine, connecting can use up the entire deadline of the first call.</summary>
 /// <remarks>
-/// It asks the container for each service as the application would, and connects what the registrations of this library have created for
-/// that. So it connects a provider that the application has wrapped, and never one that it has replaced. It reports no failure, because
-/// the application may never use the service. Its first call tries again, and throws.
+/// This class resolves each service as the application would, and connects the instances that this library's registrations created as a result.
+/// It therefore connects a provider that the application has wrapped, but never one that it has replaced. Failures are ignored, because the
+/// application might never use the service. The application's first call tries again, and throws if that fails.
 /// </remarks>
 internal sealed class StartConnector(IServiceProvider services) : IHostedService
 {
-    // The start goes on after this time, and so does the connecting. It is real time, because an injected clock may stand still.
+    // After this time, startup continues and connecting proceeds in the background. This is real time, because an injected clock might be frozen.
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(3);
 
-    /// <summary>Lets the host create the service when it starts. The factory of the service must call <see cref="Track"/>.</summary>
+    /// <summary>Makes the host create the service at startup. The factory of the service must call <see cref="Track"/>.</summary>
     public static void Add<TService>(IServiceCollection services, object? key)
     {
         services.TryAddSingleton(static _ => new Created());
@@ -39,8 +39,9 @@ internal sealed class StartConnector(IServiceProvider services) : IHostedService
         if (BuildTime.IsNow)
             return;
 
-        // On the thread pool, because a factory of the application may block while it connects.
-        var connecting = Task.WhenAll(services.GetServices<Wanted>().Select(wanted => TryAsync(Task.Run(() => ConnectAsync(wanted), cancellationToken))));
+        // Use the thread pool, because the application's factory might block while it connects.
+        var attempts = services.GetServices<Wanted>().Select(wanted => TryAsync(Task.Run(() => ConnectAsync(wanted), cancellationToken)));
+        var connecting = Task.WhenAll(attempts);
         await TryAsync(connecting.WaitAsync(LongestDelay, TimeProvider.System, cancellationToken)).ConfigureAwait(false);
     }
 
@@ -50,8 +51,9 @@ internal sealed class StartConnector(IServiceProvider services) : IHostedService
 
     private static async Task ConnectAsync(ScriptRunner runner)
     {
-        // If the server has refused the connection, the start need not wait for it.
-        if ((await runner.Connection.OpenAsync().ConfigureAwait(false)).IsConnected)
+        // If the first attempt to connect failed, startup doesn't wait for another one.
+        var client = await runner.Connection.OpenAsync().ConfigureAwait(false);
+        if (client.IsConnected)
             await runner.OpenAsync(runner.Clock.Now + LongestDelay).ConfigureAwait(false);
     }
 
@@ -67,7 +69,7 @@ internal sealed class StartConnector(IServiceProvider services) : IHostedService
 
     private sealed record Wanted(Func<IServiceProvider, object?> Resolve);
 
-    /// <summary>The services of one container that are not connected yet.</summary>
+    /// <summary>Holds the services of one container that aren't connected yet.</summary>
     private sealed class Created
     {
         public ConcurrentQueue<IHasConnections> Services { get; } = new();

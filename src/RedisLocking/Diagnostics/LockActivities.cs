@@ -3,7 +3,7 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The spans of the source <c>RedisLocking</c>: one for each acquire, including its wait, and one for each release.</summary>
+/// <summary>Creates the spans of the <c>RedisLocking</c> activity source: one for each acquisition, including its wait, and one for each release.</summary>
 internal static class LockActivities
 {
     public const string SourceName = "RedisLocking";
@@ -53,7 +53,9 @@ internal static class LockActivities
         }
     }
 
-    /// <summary>Stops a span. If a listener's exception reached the caller, a granted lease would be renewed without a holder.</summary>
+    /// <summary>
+    /// Stops a span when disposed. Listener exceptions are caught, because an acquired lease would otherwise be renewed without a holder.
+    /// </summary>
     internal readonly record struct Scope(Activity? Activity) : IDisposable
     {
         public void Dispose()

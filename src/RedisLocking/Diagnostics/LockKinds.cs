@@ -1,6 +1,6 @@
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The values of <see cref="LockTags.Kind"/>.</summary>
+/// <summary>Defines the values of the <see cref="LockTags.Kind"/> tag.</summary>
 internal static class LockKinds
 {
     public const string Mutex = "mutex";
@@ -10,7 +10,7 @@ internal static class LockKinds
     public const string Election = "election";
     public const string Session = "session";
 
-    /// <summary>The kind of the health check's lock. Measurements with it are dropped.</summary>
+    /// <summary>The kind of the health check's lock. Measurements and spans of this kind aren't recorded.</summary>
     public const string Unmeasured = "unmeasured";
 
     public static readonly string[] All = [Mutex, Read, Write, Semaphore, Election, Session];

@@ -2,21 +2,24 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The log messages of the engine, with the category <c>RedisLocking</c>. The ids are stable, so alerts can use them.</summary>
+/// <summary>Defines the log messages of the engine, in the <c>RedisLocking</c> category. The event IDs are stable, so alerts can use them.</summary>
 internal static partial class LockLog
 {
     public const string Category = "RedisLocking";
 
-    [LoggerMessage(1, LogLevel.Debug, "Lock '{Name}' was granted as lease {LeaseId} with fencing token {FencingToken}")]
+    [LoggerMessage(1, LogLevel.Debug, "Lock '{Name}' was acquired as lease {LeaseId} with fencing token {FencingToken}")]
     public static partial void Granted(this ILogger logger, LockName name, string leaseId, FencingToken fencingToken);
 
     [LoggerMessage(3, LogLevel.Warning, "Lock '{Name}' could not be acquired, and it is unknown whether it is free: {Why}")]
     public static partial void AcquireUnavailable(this ILogger logger, LockName name, string why);
 
-    [LoggerMessage(4, LogLevel.Debug, "Lease {LeaseId} of lock '{Name}' was released; still ours: {StillOurs}")]
+    [LoggerMessage(4, LogLevel.Debug, "Lease {LeaseId} of lock '{Name}' was released. It still held the lock: {StillOurs}")]
     public static partial void Released(this ILogger logger, LockName name, string leaseId, bool stillOurs);
 
-    [LoggerMessage(5, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' could not be released ({Why}); the release is repeated, and the lease ends by its TTL at the latest")]
+    [LoggerMessage(
+        5,
+        LogLevel.Warning,
+        "Lease {LeaseId} of lock '{Name}' could not be released ({Why}). The release will be retried, and the lease expires after its TTL at the latest")]
     public static partial void ReleaseUnavailable(this ILogger logger, LockName name, string leaseId, string why);
 
     [LoggerMessage(6, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' is lost: {Why}")]
@@ -37,13 +40,21 @@ internal static partial class LockLog
     [LoggerMessage(11, LogLevel.Information, "The connection to Redis at {EndPoint} is restored")]
     public static partial void ConnectionRestored(this ILogger logger, string endPoint);
 
-    [LoggerMessage(12, LogLevel.Warning, "{Count} leases were not released when the provider was closed; they end by their TTL")]
+    [LoggerMessage(12, LogLevel.Warning, "{Count} leases were not released when the provider was closed. They expire after their TTL")]
     public static partial void LeftUnreleased(this ILogger logger, int count);
 
-    [LoggerMessage(13, LogLevel.Warning, "Semaphore '{Name}' has {Permits} permits here and another number in another provider; the number of the provider that started last applies")]
+    [LoggerMessage(
+        13,
+        LogLevel.Warning,
+        "Semaphore '{Name}' has {Permits} permits in this provider and a different number in another provider. "
+        + "The number of the provider that started last applies")]
     public static partial void OtherPermitCount(this ILogger logger, LockName name, int permits);
 
-    [LoggerMessage(14, LogLevel.Warning, "Deadlock hint: locks '{Held}' and '{Asked}' are taken in opposite orders; '{Asked}' under '{Held}' at {Site}, the other way round at {OtherSite}. Take them together with AllOf, or always in one order")]
+    [LoggerMessage(
+        14,
+        LogLevel.Warning,
+        "Deadlock hint: locks '{Held}' and '{Asked}' are acquired in opposite orders: '{Asked}' under '{Held}' at {Site}, and the reverse at "
+        + "{OtherSite}. Acquire them together with AllOf, or always in the same order")]
     public static partial void OppositeOrders(this ILogger logger, LockName held, LockName asked, string site, string otherSite);
 
     [LoggerMessage(15, LogLevel.Information, "The primary of '{Service}' changed from {Former} to {Primary}, according to the Sentinels")]
@@ -52,28 +63,40 @@ internal static partial class LockLog
     [LoggerMessage(16, LogLevel.Warning, "The Redis client did not respond although Redis at {EndPoints} can be reached; it was replaced")]
     public static partial void ClientReplaced(this ILogger logger, string endPoints);
 
-    [LoggerMessage(17, LogLevel.Warning, "The connection that was passed in has the channel prefix '{Prefix}', so messages about locks do not arrive and waiters must poll. Pass in a connection without a prefix, or set ConnectionString")]
+    [LoggerMessage(
+        17,
+        LogLevel.Warning,
+        "The connection that was passed in has the channel prefix '{Prefix}', so messages about locks do not arrive and waiters must poll. "
+        + "Pass in a connection without a prefix, or set ConnectionString")]
     public static partial void MessagesUnheard(this ILogger logger, string prefix);
 
-    [LoggerMessage(18, LogLevel.Warning, "The search for deadlocks has failed and is repeated: {Why}")]
+    [LoggerMessage(18, LogLevel.Warning, "The search for deadlocks failed and will be retried: {Why}")]
     public static partial void DeadlockSearchFailed(this ILogger logger, string why);
 
-    [LoggerMessage(20, LogLevel.Warning, "The leader of election '{Name}' is unknown now ({Why}); observers are informed as soon as Redis answers")]
+    [LoggerMessage(20, LogLevel.Warning, "The leader of election '{Name}' is currently unknown ({Why}). Observers are notified as soon as Redis responds")]
     public static partial void ElectionUnseen(this ILogger logger, LockName name, string why);
 
     [LoggerMessage(22, LogLevel.Information, "The Redis client for {EndPoints} was replaced, because {Why}")]
     public static partial void ClientRenewed(this ILogger logger, string endPoints, string why);
 
-    [LoggerMessage(23, LogLevel.Warning, "A new Redis client could not connect, and the attempt is repeated: {Why}")]
+    [LoggerMessage(23, LogLevel.Warning, "A new Redis client could not connect, and the attempt will be retried: {Why}")]
     public static partial void NewClientFailed(this ILogger logger, string why);
 
     [LoggerMessage(24, LogLevel.Warning, "{Warning}")]
     public static partial void MayEvict(this ILogger logger, string warning);
 
-    [LoggerMessage(25, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' was lost before its release, and its holder has not waited for this answer; somebody else may have held the lock during its work")]
+    [LoggerMessage(
+        25,
+        LogLevel.Warning,
+        "Lease {LeaseId} of lock '{Name}' was lost before its release, and its holder did not wait for the result. "
+        + "Another caller might have held the lock during its work")]
     public static partial void LostBeforeRelease(this ILogger logger, LockName name, string leaseId);
 
-    [LoggerMessage(40, LogLevel.Warning, "None of the {Count} servers of the quorum has data of RedisLocking or shows a loss of data, so they vote without waiting for {HoldOff}. This is expected once, when RedisLocking replaces another library")]
+    [LoggerMessage(
+        40,
+        LogLevel.Warning,
+        "None of the {Count} servers of the quorum has RedisLocking data or shows signs of data loss, so they vote without waiting for {HoldOff}. "
+        + "This is expected once, when RedisLocking replaces another library")]
     public static partial void UnusedServersAdmitted(this ILogger logger, int count, TimeSpan holdOff);
 
     [LoggerMessage(60, LogLevel.Warning, "Check the RedisLocking configuration: {Problem}")]

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>
-/// The meter <c>RedisLocking</c>. Durations are in seconds. The suggested buckets range from a round trip on loopback to
+/// Records the metrics of the <c>RedisLocking</c> meter. Durations are in seconds. The suggested buckets range from a loopback round trip to
 /// the longest wait that a request can tolerate.
 /// </summary>
 internal sealed class LockMetrics : IDisposable
@@ -41,20 +41,32 @@ internal sealed class LockMetrics : IDisposable
         // A factory disposes the meters that it creates.
         _ownsMeter = factory is null;
         _meter = factory?.Create(MeterName) ?? new Meter(MeterName);
-        _acquisitions = _meter.CreateCounter<long>("redislocking.acquisitions", "{acquisition}", "Attempts to acquire, by kind and result.");
-        _waits = _meter.CreateHistogram("redislocking.wait.duration", "s", "From the call to its result, by kind and result.", advice: Durations);
-        _holds = _meter.CreateHistogram("redislocking.hold.duration", "s", "From the grant to the lease's end, by kind.", advice: Durations);
+        _acquisitions = _meter.CreateCounter<long>("redislocking.acquisitions", "{acquisition}", "Attempts to acquire a lock, by kind and result.");
+        _waits = _meter.CreateHistogram(
+            "redislocking.wait.duration", "s", "Time from an acquire call to its result, by kind and result.", advice: Durations);
+        _holds = _meter.CreateHistogram("redislocking.hold.duration", "s", "Time for which a lease was held, by kind.", advice: Durations);
         _releases = _meter.CreateCounter<long>("redislocking.releases", "{release}", "Releases, by kind and result.");
         _renewals = _meter.CreateCounter<long>("redislocking.renewals", "{renewal}", "Renewals, by kind and result.");
-        _lost = _meter.CreateCounter<long>("redislocking.leases.lost", "{lease}", "Leases that ended before their release, by kind and reason.");
-        _held = _meter.CreateUpDownCounter<long>("redislocking.leases.held", "{lease}", "Leases held now, by kind.");
-        _swept = _meter.CreateCounter<long>("redislocking.sweeps", "{lease}", "Leases without a holder in this process that were found in Redis and deleted.");
-        _queueLengths = _meter.CreateHistogram("redislocking.queue.length", "{waiter}", "The waiters in front of a new one, by kind and queue: the queue of this process (local) or of all processes (remote).", advice: QueueLengths);
-        _handOffs = _meter.CreateCounter<long>("redislocking.handoffs", "{handoff}", "Grants to waiters, by kind and way: local (inside the process), remote (by message) or promoted (found by asking).");
-        _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Hand-offs whose claim ended before their waiter could take the lock, by kind.");
-        _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Cycles of waits whose chosen victim is in this process, by the kind of lock that it waits for.");
-        _victims = _meter.CreateCounter<long>("redislocking.deadlock.victims", "{wait}", "Waits that were ended to break a cycle, by kind.");
-        _locksPerCall = _meter.CreateHistogram("redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
+        _lost = _meter.CreateCounter<long>("redislocking.leases.lost", "{lease}", "Leases that were lost before their release, by kind and reason.");
+        _held = _meter.CreateUpDownCounter<long>("redislocking.leases.held", "{lease}", "Leases that are currently held, by kind.");
+        _swept = _meter.CreateCounter<long>(
+            "redislocking.sweeps", "{lease}", "Leases without a holder in this process that were found in Redis and deleted.");
+        _queueLengths = _meter.CreateHistogram(
+            "redislocking.queue.length",
+            "{waiter}",
+            "Waiters ahead of a new waiter, by kind and queue: the queue of this process (local) or of all processes (remote).",
+            advice: QueueLengths);
+        _handOffs = _meter.CreateCounter<long>(
+            "redislocking.handoffs",
+            "{handoff}",
+            "Locks handed off to waiters, by kind and method: local (within the process), remote (by message) or promoted (found by polling).");
+        _expiredClaims = _meter.CreateCounter<long>(
+            "redislocking.claims.expired", "{claim}", "Handoffs whose window expired before the waiter accepted the lock, by kind.");
+        _deadlocks = _meter.CreateCounter<long>(
+            "redislocking.deadlocks", "{deadlock}", "Wait cycles whose victim is in this process, by the kind of lock that it waits for.");
+        _victims = _meter.CreateCounter<long>("redislocking.deadlock.victims", "{wait}", "Waits that were aborted to break a cycle, by kind.");
+        _locksPerCall = _meter.CreateHistogram(
+            "redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
         ZeroCounts.Register(_meter, AddZeros);
     }
 
@@ -68,7 +80,7 @@ internal sealed class LockMetrics : IDisposable
         Record(_waits, waited.TotalSeconds, kind, LockTags.Result, result);
     }
 
-    /// <summary>Changes the number of held leases by <paramref name="count"/>, which is negative for leases that have ended.</summary>
+    /// <summary>Changes the number of held leases by <paramref name="count"/>, which is negative for leases that are no longer held.</summary>
     public void Held(string kind, int count = 1) => Add(_held, count, kind);
 
     public void HeldFor(string kind, TimeSpan duration) => Record(_holds, duration.TotalSeconds, kind);

@@ -1,6 +1,9 @@
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The values of <see cref="LockTags.Result"/>, <see cref="LockTags.Reason"/>, <see cref="LockTags.Queue"/> and <see cref="LockTags.HandOff"/>.</summary>
+/// <summary>
+/// Defines the values of the <see cref="LockTags.Result"/>, <see cref="LockTags.Reason"/>, <see cref="LockTags.Queue"/> and
+/// <see cref="LockTags.HandOff"/> tags.
+/// </summary>
 internal static class LockResults
 {
     public const string Granted = "granted";

@@ -1,6 +1,6 @@
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The tag names of all metrics and spans. No metric has the name of a lock as a tag, because there may be millions of names.</summary>
+/// <summary>Defines the tag names of all metrics and spans. Only spans include the lock name, because there can be millions of names.</summary>
 internal static class LockTags
 {
     public const string Kind = "redislocking.lock.kind";

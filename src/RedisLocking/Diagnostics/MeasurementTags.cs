@@ -1,7 +1,12 @@
 namespace RedisLocking.Diagnostics;
 
-/// <summary>Up to two tags of a measurement.</summary>
+/// <summary>Represents up to two tags of a measurement.</summary>
 internal readonly record struct MeasurementTags(string? Name, string? Value, string? SecondName = null, string? SecondValue = null)
 {
-    public int Count => Name is null ? 0 : SecondName is null ? 1 : 2;
+    public int Count => (Name, SecondName) switch
+    {
+        (null, _) => 0,
+        (_, null) => 1,
+        _ => 2,
+    };
 }

@@ -4,8 +4,8 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>
-/// Passes measurements to the application's listeners, which may be slow, block or throw. Those of <see cref="TimeCritical"/>
-/// threads go through a queue. Counts are added up while they wait, so a full queue drops only samples of histograms.
+/// Passes measurements to the application's listeners, which might be slow, block or throw. Measurements from <see cref="TimeCritical"/>
+/// threads are queued. Queued counts are summed, so a full queue drops only histogram samples.
 /// </summary>
 internal sealed class MeasurementWriter
 {
@@ -54,7 +54,11 @@ internal sealed class MeasurementWriter
     {
         Dictionary<(Instrument<long> Counter, MeasurementTags Tags), long> sums;
         lock (_gate)
-            (sums, _sums) = (_sums, []);
+        {
+            sums = _sums;
+            _sums = [];
+        }
+
         foreach (var ((counter, tags), sum) in sums)
             Write(counter, sum, tags);
     }

@@ -3,19 +3,20 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>Starts the series of counters at 0. A monitor sees no increase in a series whose first value is 20.</summary>
+/// <summary>Starts each counter series at 0, because a monitoring system detects no increase in a series whose first value is already positive.</summary>
 /// <remarks>
-/// A listener misses what was measured before it began, and a host creates its services before it starts OpenTelemetry. So the zeros
-/// are written whenever a listener collects, from an observable instrument that has no values of its own.
+/// A listener misses measurements from before it started, and a host creates its services before it starts OpenTelemetry. The zeros are
+/// therefore written whenever a listener collects, by an observable instrument that reports no values itself.
 /// </remarks>
 internal static class ZeroCounts
 {
     private const string InstrumentName = "redislocking.zero_counts";
 
-    // A factory gives the same meter to all providers, and the meter keeps each callback for as long as it lives.
+    // A factory returns the same meter to all providers, and the meter retains each callback for its entire lifetime.
     private static readonly ConditionalWeakTable<Meter, Action> Registered = [];
 
-    /// <param name="meter">The meter of the counters. Only its first registration counts.</param>
+    /// <summary>Registers a callback that runs whenever a listener collects the meter's observable instruments.</summary>
+    /// <param name="meter">The meter of the counters. Only its first registration takes effect.</param>
     /// <param name="addZeros">Adds 0 to each series.</param>
     public static void Register(Meter meter, Action addZeros)
     {

@@ -7,12 +7,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Classifies the failures of calls. If a script returned an error, it has changed nothing, because all scripts read before they write.
+/// Classifies and describes failed calls. A script that returned an error has changed nothing, because all scripts read before they write.
 /// </summary>
 internal static partial class ServerErrors
 {
-    // The errors of our scripts if a key has an unexpected value. For the lock itself, the text continues a sentence after its name. For any
-    // other key, it is a whole sentence.
+    // The error prefixes of the library's scripts. After a LOCK prefix, the message completes a sentence that starts with the lock's name.
+    // After LAYOUT, which reports an unexpected value in any other key, the message is a whole sentence.
     private const string OfLock = "LOCK ";
     private const string OtherKind = "LOCK KIND ";
     private const string HeldOff = "HELDOFF ";
@@ -30,55 +30,59 @@ internal static partial class ServerErrors
     // The client's own messages for a MOVED or an ASK that it could not follow.
     private static readonly string[] UnfollowedRedirects = ["Endpoint ", "Key has MOVED ", "The server redirected "];
 
-    // In the answer to a command, and in the error of a script on Redis 6.0 to 7.0, and from 7.2 on.
+    // These phrases occur in the reply to a command, in a script error on Redis 6.0 to 7.0, and in a script error from Redis 7.2 on.
     private static readonly string[] MissingPermission = ["NOPERM", "The user executing the script can't", "ACL failure in script"];
 
-    // For a command that scripts must not use. Redis itself allows all of ours.
+    // The error for a command that scripts must not use. Redis itself allows all commands that the library's scripts use.
     private const string NotInScripts = "not allowed from script";
 
     private static readonly string[] NoSuchCommand = [NotInScripts, "unknown command", "unknown subcommand", "unknown Redis command"];
 
-    // The client's message for a node that it still treats as a replica, although another node has just named it as the owner of the slot.
+    // The client's message for a node that it still treats as a replica, although another node has just reported it as the owner of the slot.
     private const string ForPrimaries = "Command cannot be issued to a ";
 
-    // Our own client is disposed only after it has been replaced, so the next call works.
+    // A library-managed client is disposed only after it has been replaced, so the next call succeeds.
     private const string DisposedClient =
-        "the Redis client has been disposed. If it is the application's, do not replace it, because RedisLocking keeps the first one that it got. "
-        + "Or set ConnectionString, with which RedisLocking has a client of its own";
+        "the Redis client has been disposed. If the application manages it, do not replace it, because RedisLocking continues to use the first one. "
+        + "Alternatively, set ConnectionString so that RedisLocking creates a separate client";
 
-    /// <summary>Why a call has no answer at its deadline.</summary>
-    public static string NoAnswer => ThreadPoolProbe.Starvation ?? "Redis did not answer in time";
+    /// <summary>Gets the reason why a call has no reply at its deadline.</summary>
+    public static string NoAnswer => ThreadPoolProbe.Starvation ?? "Redis did not respond in time";
 
     public static bool IsUnknownScript(Exception error) => error is RedisServerException && Begins(error, "NOSCRIPT");
 
     /// <summary>
-    /// Whether the server has refused a call because its keys are in several hash slots. The client's own refusal does not count: it
-    /// also comes for Twemproxy, which has another hash, and would put a lock and its counter on different servers.
+    /// Determines whether the server rejected a call because its keys are in multiple hash slots. The client's own check is ignored, because it
+    /// also fails for Twemproxy, which uses a different hash and would put a lock and its counter on different servers.
     /// </summary>
     public static bool IsCrossSlot(Exception error) => error is RedisServerException && error.Message.Contains("CROSSSLOT", StringComparison.Ordinal);
 
     public static bool IsMissingPermission(Exception error) => error is RedisServerException && IsMissingPermission(error.Message);
 
-    /// <summary>Whether the server does not allow a command: to this user, in scripts, or at all.</summary>
-    public static bool IsRefusedCommand(string error) => IsMissingPermission(error) || NoSuchCommand.Any(words => error.Contains(words, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Determines whether the server disallows a command for this user, in scripts, or entirely.</summary>
+    public static bool IsRefusedCommand(string error) =>
+        IsMissingPermission(error) || NoSuchCommand.Any(words => error.Contains(words, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Whether the server has refused a key because it is not in KEYS of the script.</summary>
+    /// <summary>Determines whether the server rejected a key because it isn't in the script's KEYS.</summary>
     public static bool IsUndeclaredKey(string error) => error.Contains("accessing undeclared key", StringComparison.Ordinal);
 
-    /// <summary>Whether a script may not call <c>INFO</c>, and asks its caller for the result. It has changed nothing.</summary>
+    /// <summary>Determines whether a script isn't allowed to call <c>INFO</c> and needs the result from its caller. It has changed nothing.</summary>
     public static bool AsksForIdentity(Exception error) => error is RedisServerException && Begins(error, Identify);
 
-    /// <summary>For how long the server still grants nothing. Null if that is not the error.</summary>
+    /// <summary>Returns the remaining restart hold-off of the server, or null if the error has a different cause.</summary>
     public static TimeSpan? HeldOffFor(string error) =>
         error.StartsWith(HeldOff, StringComparison.Ordinal) && long.TryParse(error.AsSpan(HeldOff.Length), CultureInfo.InvariantCulture, out var milliseconds)
             ? TimeSpan.FromMilliseconds(milliseconds)
             : null;
 
-    /// <summary>Whether the script was not run but may run soon: the server is loading its data, moving a slot or not a primary, or there is no connection.</summary>
+    /// <summary>
+    /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot or isn't a
+    /// primary, or there is no connection.
+    /// </summary>
     public static bool IsPassing(Exception error) =>
         IsElsewhere(error) || (error is RedisServerException && BusyCodes.Any(code => Says(error, code)));
 
-    /// <summary>Whether the script was not run and another server may run it: one that was promoted, or that now has the slot.</summary>
+    /// <summary>Determines whether the script didn't run but might succeed on another server that was promoted or now owns the slot.</summary>
     public static bool IsElsewhere(Exception error) => error switch
     {
         RedisServerException => ElsewhereCodes.Any(code => Says(error, code)) || IsUnfollowedRedirect(error),
@@ -91,8 +95,8 @@ internal static partial class ServerErrors
     };
 
     /// <summary>
-    /// The failure for any exception of a call. Only a refusal by the server or the client proves that the call has not run. When client
-    /// 2.x is closed, it cancels calls that it has sent, or fails them with the exceptions of its pipes and sockets.
+    /// Converts any exception of a call to a failure. Only a rejection by the server or the client proves that the call didn't run. When client
+    /// 2.x is closed, it cancels the calls that it has sent, or fails them with the exceptions of its pipes and sockets.
     /// </summary>
     public static StoreFailure ToFailure(Exception error, RedisScript? script = null) => error switch
     {
@@ -108,10 +112,10 @@ internal static partial class ServerErrors
         RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsPermanent = !IsPassing(error) },
         TimeoutException => new StoreFailure(NoAnswer, mayHaveRun: true, error),
         ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClient, mayHaveRun: true, error),
-        _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
+        _ => new StoreFailure($"the connection to Redis broke before the reply ({error.Message})", mayHaveRun: true, error),
     };
 
-    /// <summary>The failure for an error that a script has returned as a part of its answer.</summary>
+    /// <summary>Creates the failure for an error that a script returned as part of its reply.</summary>
     public static StoreFailure OfLayout(string error, RedisScript? script = null) =>
         new(Explain(error, script), mayHaveRun: false, innerException: null)
         {
@@ -120,42 +124,66 @@ internal static partial class ServerErrors
             IsPermanent = true,
         };
 
-    /// <summary>The error for people, with advice if there is any. Lines of the script are named by their files.</summary>
+    /// <summary>Describes an error, with advice if there is any. Script line numbers are translated to their source files.</summary>
     public static string Explain(Exception error, RedisScript? script = null) => error switch
     {
         NoPrimaryException => error.Message,
-        RedisCommandException => $"the Redis client refused the call ({error.Message})",
+        RedisCommandException => $"the Redis client rejected the call ({error.Message})",
         RedisConnectionException => $"there is no connection to Redis ({ExplainConnection(error.Message)})",
         _ => Explain(error.Message, script),
     };
 
+    // "redislock doctor" matches phrases of these messages. See its TrialFailure and FailoverTrials classes.
     private static string Explain(string error, RedisScript? script = null)
     {
         if (error.StartsWith(Layout, StringComparison.Ordinal))
             return error[Layout.Length..];
-        if (HeldOffFor(error) is { } left)
-            return string.Create(CultureInfo.InvariantCulture, $"the server was started, emptied or promoted, and grants nothing for another {left.TotalSeconds:0.0} s, because earlier holders may still use their locks");
+        if (HeldOffFor(error) is { } remaining)
+        {
+            var seconds = remaining.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
+            return $"the server was started, emptied or promoted, and grants nothing for another {seconds} s, "
+                + "because previous holders might still use their locks";
+        }
+
         if (error.StartsWith(OfSession, StringComparison.Ordinal))
             return "the session " + error[OfSession.Length..];
         if (RestOfLock(error) is { } rest)
             return "the lock " + rest;
 
-        var advice =
-            error.Contains("NOAUTH", StringComparison.Ordinal) ? "Redis asks for a password, and got none or a wrong one: set password=… in the connection string"
-            : error.Contains("WRONGPASS", StringComparison.Ordinal) || error.Contains("invalid password", StringComparison.Ordinal) ? "Redis refused password=… of the connection string"
-            : IsMissingPermission(error) ? $"the Redis user lacks a permission{(RejectedCommand.Find(error) is { } command ? $", +{command}" : "")} (docs/redis.md lists those that are needed)"
-            : error.Contains(NotInScripts, StringComparison.Ordinal) ? $"this server allows no {RejectedCommand.Find(error)?.ToUpperInvariant() ?? "such command"} in scripts"
-            : error.Contains("READONLY", StringComparison.Ordinal) ? "the server is a replica and takes no writes: connect to the primary, or to the Sentinels with serviceName=…"
-            : error.Contains("NOREPLICAS", StringComparison.Ordinal) ? "the primary has fewer replicas than min-replicas-to-write and takes no writes"
-            : OutOfMemory().IsMatch(error) ? "Redis has reached its maxmemory: raise it, or delete data that is no longer needed"
-            : error.Contains("non deterministic commands", StringComparison.Ordinal) ? "Redis has the setting 'lua-replicate-commands no', with which no lock can be granted: set it to yes, the default"
-            : error.Contains("MISCONF", StringComparison.Ordinal) ? "Redis cannot persist and refuses writes: check its disk and its log"
-            : null;
-        var answer = ScriptLine().Replace(error, place => script?.GetSourceLocation(int.Parse(place.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? place.Value);
-        return advice is null ? $"Redis answered '{answer}'" : $"{advice}; Redis answered '{answer}'";
+        var advice = FindAdvice(error);
+        var reply = ScriptLine().Replace(
+            error, match => script?.GetSourceLocation(int.Parse(match.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? match.Value);
+        return advice is null ? $"Redis answered '{reply}'" : $"{advice}; Redis answered '{reply}'";
     }
 
-    // The client's own text continues with lines about its buffers, or with the counters of its threads.
+    private static string? FindAdvice(string error)
+    {
+        if (Mentions("NOAUTH"))
+            return "Redis requires a password, and received none or a wrong one: set password=… in the connection string";
+        if (Mentions("WRONGPASS") || Mentions("invalid password"))
+            return "Redis rejected password=… in the connection string";
+        if (IsMissingPermission(error))
+        {
+            var permission = RejectedCommand.Find(error) is { } command ? $", +{command}" : "";
+            return $"the Redis user lacks a permission{permission} (docs/redis.md lists the required permissions)";
+        }
+
+        if (Mentions(NotInScripts))
+            return $"this server allows no {RejectedCommand.Find(error)?.ToUpperInvariant() ?? "such command"} in scripts";
+        if (Mentions("READONLY"))
+            return "the server is a replica and rejects writes: connect to the primary, or to the Sentinels with serviceName=…";
+        if (Mentions("NOREPLICAS"))
+            return "the primary has fewer replicas than min-replicas-to-write and rejects writes";
+        if (OutOfMemory().IsMatch(error))
+            return "Redis has reached its maxmemory: raise it, or delete data that is no longer needed";
+        if (Mentions("non deterministic commands"))
+            return "Redis has the setting 'lua-replicate-commands no', which prevents acquiring locks: set it to yes, the default";
+        return Mentions("MISCONF") ? "Redis cannot persist and rejects writes: check its disk and its log" : null;
+
+        bool Mentions(string phrase) => error.Contains(phrase, StringComparison.Ordinal);
+    }
+
+    // Removes the details about buffers and thread counts that the client appends to its message.
     private static string ExplainConnection(string error)
     {
         if (error.Contains("NOAUTH", StringComparison.Ordinal) || error.Contains("WRONGPASS", StringComparison.Ordinal))
@@ -175,16 +203,18 @@ internal static partial class ServerErrors
 
     private static bool IsMissingPermission(string error) => MissingPermission.Any(words => error.Contains(words, StringComparison.Ordinal));
 
-    private static string? RestOfLock(string error) =>
-        error.StartsWith(OtherKind, StringComparison.Ordinal) ? error[OtherKind.Length..]
-        : error.StartsWith(OfLock, StringComparison.Ordinal) ? error[OfLock.Length..]
-        : null;
+    private static string? RestOfLock(string error)
+    {
+        if (error.StartsWith(OtherKind, StringComparison.Ordinal))
+            return error[OtherKind.Length..];
+        return error.StartsWith(OfLock, StringComparison.Ordinal) ? error[OfLock.Length..] : null;
+    }
 
     private static bool IsUnfollowedRedirect(Exception error) => UnfollowedRedirects.Any(words => Begins(error, words));
 
     private static bool Begins(Exception error, string code) => error.Message.StartsWith(code, StringComparison.Ordinal);
 
-    // Before version 7, Redis puts the place in the script before the error of a command, in different forms for redis.call and redis.pcall.
+    // Before version 7, Redis prefixes a command's error with its location in the script, in different formats for redis.call and redis.pcall.
     private static bool Says(Exception error, string code) =>
         Begins(error, code)
         || ((Begins(error, "ERR Error running script") || Begins(error, "@user_script: ")) && error.Message.Contains(": -" + code, StringComparison.Ordinal));
