@@ -3,7 +3,9 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.HealthChecks;
 
-/// <summary>Takes a lock that only this check uses, and releases it. A warning about the store is added to the description, and does not change the status.</summary>
+/// <summary>
+/// Acquires and releases a lock that only this check uses. A warning about the store is added to the description, but doesn't change the status.
+/// </summary>
 internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedAbove, TimeProvider time) : IHealthCheck
 {
     // If two checks of this process overlap, the second waits for the first.
@@ -15,13 +17,14 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
         var began = time.GetTimestamp();
         try
         {
-            if (await locks.Mutex(HealthCheckLock.Name).TryAcquireAsync(Wait, cancellationToken).ConfigureAwait(false) is not { } lease)
-                return new HealthCheckResult(context.Registration.FailureStatus, $"A lock that only this check uses was not free within {Wait.TotalSeconds} s.");
+            var lease = await locks.Mutex(HealthCheckLock.Name).TryAcquireAsync(Wait, cancellationToken).ConfigureAwait(false);
+            if (lease is null)
+                return new HealthCheckResult(context.Registration.FailureStatus, $"The health check's lock was not free within {Wait.TotalSeconds} s.");
 
             var acquire = time.GetElapsedTime(began);
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);
             var took = time.GetElapsedTime(began);
-            var (status, description) = isReleased ? Judge(took) : (context.Registration.FailureStatus, "A lock was lost as soon as it was taken.");
+            var (status, description) = isReleased ? Judge(took) : (context.Registration.FailureStatus, "A lock was lost as soon as it was acquired.");
             if (await ProviderFeatures.From(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
                 description += $" Warning: {warning}";
             return new HealthCheckResult(status, description, data: Data(acquire, release: took - acquire));
@@ -34,8 +37,8 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
 
     private (HealthStatus Status, string Description) Judge(TimeSpan took) =>
         took <= degradedAbove
-            ? (HealthStatus.Healthy, "A lock was taken and released.")
-            : (HealthStatus.Degraded, $"Taking a lock and releasing it took longer than {degradedAbove.TotalMilliseconds} ms.");
+            ? (HealthStatus.Healthy, "A lock was acquired and released.")
+            : (HealthStatus.Degraded, $"Acquiring and releasing a lock took longer than {degradedAbove.TotalMilliseconds} ms.");
 
     private static Dictionary<string, object> Data(TimeSpan acquire, TimeSpan release) => new(StringComparer.Ordinal)
     {

@@ -4,22 +4,22 @@ using RedisLocking.AspNetCore.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>A health check of the locks.</summary>
+/// <summary>Provides an extension method that adds a health check for the lock provider.</summary>
 public static class LockingHealthChecksBuilderExtensions
 {
     private static readonly TimeSpan UsuallyDegradedAbove = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Adds a check that takes its own lock from the registered <see cref="ILockProvider"/> and releases it. Its data contains
-    /// both durations: <c>acquireMilliseconds</c> and <c>releaseMilliseconds</c>.
+    /// Adds a health check that acquires and releases a dedicated lock with the registered <see cref="ILockProvider"/>. The result's data contains
+    /// both durations, as <c>acquireMilliseconds</c> and <c>releaseMilliseconds</c>.
     /// </summary>
-    /// <param name="builder">The health checks.</param>
-    /// <param name="name">The name of the check.</param>
-    /// <param name="degradedAbove">If taking and releasing the lock takes longer, the status is degraded. Default: 1 second.</param>
-    /// <param name="failureStatus">The status if the store does not answer. Default: <see cref="HealthStatus.Unhealthy"/>.</param>
-    /// <param name="tags">Tags that select checks.</param>
-    /// <param name="timeout">The timeout of the check. Default: none, because the provider has its own timeouts.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="degradedAbove"/> is 0 or negative.</exception>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="name">The name of the health check.</param>
+    /// <param name="degradedAbove">The total duration above which the status is degraded. The default is 1 second.</param>
+    /// <param name="failureStatus">The status to report if the check fails. The default is <see cref="HealthStatus.Unhealthy"/>.</param>
+    /// <param name="tags">The tags that can be used to filter health checks.</param>
+    /// <param name="timeout">The timeout of the check. By default, there is none, because the provider has its own timeouts.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="degradedAbove"/> is zero or negative.</exception>
     public static IHealthChecksBuilder AddLocking(
         this IHealthChecksBuilder builder,
         string name = "locking",

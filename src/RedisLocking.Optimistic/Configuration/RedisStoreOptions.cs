@@ -5,16 +5,18 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Options of a <see cref="RedisVersionedStore"/>. They are checked when the application starts, and an error names the invalid option.</summary>
+/// <summary>
+/// Provides options for a <see cref="RedisVersionedStore"/>. The options are validated at startup, and each error message identifies the invalid option.
+/// </summary>
 public sealed class RedisStoreOptions : IRedisOptions
 {
     /// <summary>
-    /// The Redis server, in the form of <see cref="RedisLockOptions.ConnectionString"/>: one server, Sentinels with
-    /// <c>serviceName=…</c>, or some nodes of a Cluster.
+    /// Gets or sets the Redis server, in the format of <see cref="RedisLockOptions.ConnectionString"/>: a single server, Sentinels with
+    /// <c>serviceName=…</c>, or some nodes of a Redis Cluster.
     /// </summary>
     /// <value>
-    /// Default: null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else
-    /// <c>ConnectionStrings:Redis</c> in its configuration.
+    /// The default is null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else
+    /// <c>ConnectionStrings:Redis</c> from its configuration.
     /// </value>
     public string? ConnectionString { get; set; }
 
@@ -22,36 +24,36 @@ public sealed class RedisStoreOptions : IRedisOptions
     public string? PasswordFile { get; set; }
 
     /// <summary>
-    /// Configures each client that the store creates, as <see cref="RedisLockOptions.ConfigureClient"/> does. While there is
-    /// no client, calls throw <see cref="StoreUnavailableException"/>.
+    /// Gets or sets a callback that configures each client that the store creates, like <see cref="RedisLockOptions.ConfigureClient"/>. While
+    /// there is no client, operations throw <see cref="StoreUnavailableException"/>.
     /// </summary>
-    /// <value>Default: null. It has no effect on a connection that is passed in.</value>
+    /// <value>The default is null. It has no effect on a connection that is passed in.</value>
     public Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient { get; set; }
 
-    /// <summary>The prefix of every key: the entry <c>settings</c> has the key <c>store:{settings}</c>.</summary>
-    /// <value>1 to 128 characters without braces and control characters. It must differ from the prefix of the locks. Default: <c>store</c>.</value>
+    /// <summary>Gets or sets the prefix of every key. For example, the entry <c>settings</c> has the key <c>store:{settings}</c>.</summary>
+    /// <value>From 1 to 128 characters, without braces or control characters. It must differ from the lock prefix. The default is <c>store</c>.</value>
     public string KeyPrefix { get; set; } = "store";
 
     /// <summary>
-    /// Puts all entries into one hash slot of a Redis Cluster, so that a transaction can use any of them. One server then
-    /// does all of the work. Without a partition, the slot of an entry depends on the first pair of braces in its key, or
-    /// else on the whole key. All processes must use the same value.
+    /// Gets or sets a name that puts all entries into one hash slot of a Redis Cluster, so that a transaction can use any of them. One server
+    /// then handles all operations. Without a partition, an entry's slot depends on the first pair of braces in its key, or else on the whole
+    /// key. All processes must use the same value.
     /// </summary>
-    /// <value>1 to 128 characters without braces and control characters. Default: null, no partition.</value>
+    /// <value>From 1 to 128 characters, without braces or control characters. The default is null, which means no partition.</value>
     public string? Partition { get; set; }
 
     /// <summary>
-    /// How long an operation may take, including reconnecting and repeated attempts. After that,
+    /// Gets or sets the timeout of an operation, including reconnects and retries. When it elapses,
     /// <see cref="StoreUnavailableException"/> is thrown.
     /// </summary>
-    /// <value>10 ms to 1 min. Default: 2 s. The client's own timeouts have no effect.</value>
+    /// <value>From 10 ms to 1 minute. The default is 2 s. The client's own timeouts have no effect.</value>
     public TimeSpan OperationDeadline { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How values are converted to JSON and back. To add a source-generated context:
+    /// Gets the options for serializing values as JSON. To add a source-generated context, call
     /// <c>SerializerOptions.TypeInfoResolverChain.Insert(0, MyContext.Default)</c>.
     /// </summary>
-    /// <value>Default: the web defaults of ASP.NET Core, with camel case.</value>
+    /// <value>By default, the ASP.NET Core web defaults, which use camel case.</value>
     public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.CreateDefault();
 
     /// <inheritdoc cref="IRedisOptions.SettingWarnings"/>

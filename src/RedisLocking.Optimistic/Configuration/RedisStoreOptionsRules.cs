@@ -2,7 +2,7 @@ using RedisLocking.Configuration;
 
 namespace RedisLocking.Optimistic.Configuration;
 
-/// <summary>Validates <see cref="RedisStoreOptions"/>. Each message names the option.</summary>
+/// <summary>Validates <see cref="RedisStoreOptions"/>. Each error message starts with the name of the option.</summary>
 internal static class RedisStoreOptionsRules
 {
     private const int MaxNameLength = 128;
@@ -25,14 +25,17 @@ internal static class RedisStoreOptionsRules
         return errors;
     }
 
-    /// <exception cref="ArgumentException">An option is invalid. The message names it.</exception>
+    /// <summary>Validates the options and returns them.</summary>
+    /// <exception cref="ArgumentException">An option is invalid. The message identifies it.</exception>
     public static RedisStoreOptions Validated(RedisStoreOptions options, bool needsConnection)
     {
         ArgumentNullException.ThrowIfNull(options);
         var errors = FindErrors(options);
         if (needsConnection && options.ConnectionString is null)
             errors.Add($"{nameof(options.ConnectionString)} is not set.");
-        return errors.Count == 0 ? options : throw new ArgumentException($"The options for the versioned store cannot be used. {string.Join(' ', errors)}", nameof(options));
+        if (errors.Count > 0)
+            throw new ArgumentException($"The options for the versioned store cannot be used. {string.Join(' ', errors)}", nameof(options));
+        return options;
     }
 
     private static bool IsName(string? text) =>

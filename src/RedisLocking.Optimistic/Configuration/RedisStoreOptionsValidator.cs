@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Optimistic.Configuration;
 
-/// <summary>Makes the host refuse to start if an option is invalid.</summary>
+/// <summary>Makes the host fail to start if a store option is invalid.</summary>
 internal sealed class RedisStoreOptionsValidator : IValidateOptions<RedisStoreOptions>
 {
     public ValidateOptionsResult Validate(string? name, RedisStoreOptions options)

@@ -9,6 +9,7 @@ internal static class RedisStoreSection
     /// <summary>Gets the settings that the section can contain.</summary>
     public static IReadOnlyList<SettingDefinition> Definitions { get; } = SettingDefinition.FromProperties(typeof(RedisStoreOptions));
 
+    /// <summary>Applies a section to the options, and records its warnings in them.</summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A value can't be converted to the type of its option.</exception>
     public static void Read(IConfiguration section, RedisStoreOptions options)
     {

@@ -13,34 +13,36 @@ using StackExchange.Redis;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers a versioned store in Redis as <see cref="IVersionedStore"/>. It lives as long as the application.</summary>
+/// <summary>Provides extension methods that register a Redis <see cref="IVersionedStore"/> as a singleton.</summary>
 /// <remarks>
-/// When the host starts, it checks the options and connects. It waits at most 3 s for Redis, and starts without it too. A call then throws
-/// <see cref="StoreUnavailableException"/> if Redis does not answer.
+/// At startup, the host validates the options and connects. It waits at most 3 s for Redis, and then starts even without a connection.
+/// Operations throw <see cref="StoreUnavailableException"/> while Redis is unavailable.
 /// </remarks>
 public static class RedisOptimisticServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds a store on the Redis server in <see cref="RedisStoreOptions.ConnectionString"/>, or on the
-    /// <see cref="IConnectionMultiplexer"/> that the application registered.
+    /// Adds a store that uses <see cref="RedisStoreOptions.ConnectionString"/> if that is set, otherwise the registered
+    /// <see cref="IConnectionMultiplexer"/>, and otherwise <c>ConnectionStrings:Redis</c> from the configuration.
     /// </summary>
     public static IServiceCollection AddRedisOptimisticStore(this IServiceCollection services, Action<RedisStoreOptions>? configure = null) =>
         services.AddStore(key: null, options => options.Configure(configure ?? (static _ => { })), connection: null);
 
-    /// <summary>Adds a store with its own connection to Redis.</summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="connectionString">A connection string of StackExchange.Redis: <c>host:6379,password=…</c>.</param>
-    /// <param name="configure">Sets other options.</param>
-    public static IServiceCollection AddRedisOptimisticStore(this IServiceCollection services, string connectionString, Action<RedisStoreOptions>? configure = null) =>
+    /// <summary>Adds a store with a dedicated Redis connection.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="connectionString">A StackExchange.Redis connection string, such as <c>host:6379,password=…</c>, or a <c>redis://</c> URL.</param>
+    /// <param name="configure">A callback that configures the other options.</param>
+    public static IServiceCollection AddRedisOptimisticStore(
+        this IServiceCollection services, string connectionString, Action<RedisStoreOptions>? configure = null) =>
         services.AddStore(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
 
-    /// <summary>Adds a store that uses a connection of the application.</summary>
-    /// <param name="services">The services to add to.</param>
+    /// <summary>Adds a store that uses an application-managed connection.</summary>
+    /// <param name="services">The service collection.</param>
     /// <param name="connection">
-    /// Returns the connection. Called when the host starts, or when the store is needed sooner. If it throws, the next use calls it again.
+    /// A factory that returns the connection. It's called at startup, or earlier if the store is needed. If it throws, the next use calls it again.
     /// </param>
-    /// <param name="configure">Sets other options.</param>
-    public static IServiceCollection AddRedisOptimisticStore(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisStoreOptions>? configure = null)
+    /// <param name="configure">A callback that configures the other options.</param>
+    public static IServiceCollection AddRedisOptimisticStore(
+        this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisStoreOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(connection);
         return services.AddStore(key: null, options => options.Configure(configure ?? (static _ => { })), connection);
@@ -58,28 +60,32 @@ public static class RedisOptimisticServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Same as <see cref="AddRedisOptimisticStore(IServiceCollection, string, Action{RedisStoreOptions}?)"/>, but for
-    /// <c>[FromKeyedServices(key)]</c>, so that an application can have several stores.
+    /// Adds a keyed store with a dedicated connection, so that an application can have multiple stores. Inject it with
+    /// <c>[FromKeyedServices(key)]</c>. See <see cref="AddRedisOptimisticStore(IServiceCollection, string, Action{RedisStoreOptions}?)"/>.
     /// </summary>
-    public static IServiceCollection AddKeyedRedisOptimisticStore(this IServiceCollection services, object key, string connectionString, Action<RedisStoreOptions>? configure = null)
+    public static IServiceCollection AddKeyedRedisOptimisticStore(
+        this IServiceCollection services, object key, string connectionString, Action<RedisStoreOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         return services.AddStore(key, options => options.Configure(With(connectionString, configure)), connection: null);
     }
 
     /// <summary>
-    /// Same as
-    /// <see cref="AddRedisOptimisticStore(IServiceCollection, Func{IServiceProvider, IConnectionMultiplexer}, Action{RedisStoreOptions}?)"/>,
-    /// but for <c>[FromKeyedServices(key)]</c>.
+    /// Adds a keyed store that uses an application-managed connection. Inject it with <c>[FromKeyedServices(key)]</c>. See
+    /// <see cref="AddRedisOptimisticStore(IServiceCollection, Func{IServiceProvider, IConnectionMultiplexer}, Action{RedisStoreOptions}?)"/>.
     /// </summary>
-    public static IServiceCollection AddKeyedRedisOptimisticStore(this IServiceCollection services, object key, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisStoreOptions>? configure = null)
+    public static IServiceCollection AddKeyedRedisOptimisticStore(
+        this IServiceCollection services, object key, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisStoreOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(connection);
         return services.AddStore(key, options => options.Configure(configure ?? (static _ => { })), connection);
     }
 
-    /// <summary>Same as <see cref="AddRedisOptimisticStore(IServiceCollection, IConfiguration)"/>, but for <c>[FromKeyedServices(key)]</c>.</summary>
+    /// <summary>
+    /// Adds a keyed store with options from a configuration section. Inject it with <c>[FromKeyedServices(key)]</c>. See
+    /// <see cref="AddRedisOptimisticStore(IServiceCollection, IConfiguration)"/>.
+    /// </summary>
     public static IServiceCollection AddKeyedRedisOptimisticStore(this IServiceCollection services, object key, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -88,7 +94,10 @@ public static class RedisOptimisticServiceCollectionExtensions
     }
 
     private static IServiceCollection AddStore(
-        this IServiceCollection services, object? key, Action<OptionsBuilder<RedisStoreOptions>> configure, Func<IServiceProvider, IConnectionMultiplexer>? connection)
+        this IServiceCollection services,
+        object? key,
+        Action<OptionsBuilder<RedisStoreOptions>> configure,
+        Func<IServiceProvider, IConnectionMultiplexer>? connection)
     {
         ArgumentNullException.ThrowIfNull(services);
         var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
@@ -120,7 +129,9 @@ public static class RedisOptimisticServiceCollectionExtensions
             return new RedisVersionedStore(multiplexer, options, time, loggers, meters);
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
-            ?? throw new InvalidOperationException($"The versioned store has no Redis: set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.ConnectionString)} or {ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
+            ?? throw new InvalidOperationException(
+                $"The versioned store has no Redis: set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.ConnectionString)} or "
+                + $"{ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
         var store = new RedisVersionedStore(options, time, loggers, meters);
         settings.MonitorReloads(name, options, usesDefaultConnectionString: true);
         return store;
