@@ -33,17 +33,18 @@ using RedisLocking.Server.Values;
 
 namespace RedisLocking.Server;
 
-/// <summary>Creates the application of the lock service.</summary>
+/// <summary>Creates the web application of the lock service.</summary>
 internal static class LockService
 {
-    /// <summary>The time for the remaining requests, after all waits have ended.</summary>
+    /// <summary>The time that the remaining requests get to complete during shutdown, after the drain delay.</summary>
     private static readonly TimeSpan LastRequests = TimeSpan.FromSeconds(30);
 
-    /// <param name="args">The command line.</param>
-    /// <param name="replace">Replaces services, for tests.</param>
+    /// <summary>Builds and configures the application.</summary>
+    /// <param name="args">The command-line arguments.</param>
+    /// <param name="replace">A callback with which tests replace services.</param>
     public static WebApplication Create(string[] args, Action<IServiceCollection>? replace = null)
     {
-        // The files are beside the assembly, wherever the service is started.
+        // The content files are in the assembly's directory, regardless of the working directory.
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
@@ -71,17 +72,20 @@ internal static class LockService
     {
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<IExternalScopeProvider, SecretFreeScopes>();
-        services.AddOptions<AccessOptions>().Configure<IConfiguration>((access, configuration) => access.Read(configuration.GetSection(ServiceOptions.Section))).ValidateOnStart();
+        services.AddOptions<AccessOptions>()
+            .Configure<IConfiguration>((access, configuration) => access.Read(configuration.GetSection(ServiceOptions.Section)))
+            .ValidateOnStart();
         services.AddSingleton<IValidateOptions<AccessOptions>, AccessOptionsValidator>();
         services.AddOptions<ServiceOptions>().BindConfiguration(ServiceOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<ServiceOptions>, ServiceOptionsValidator>();
-        services.AddOptions<HostOptions>().Configure<IOptions<ServiceOptions>>((host, service) => host.ShutdownTimeout = service.Value.DrainDelay + LastRequests);
+        services.AddOptions<HostOptions>()
+            .Configure<IOptions<ServiceOptions>>((host, service) => host.ShutdownTimeout = service.Value.DrainDelay + LastRequests);
 
         services.AddSingleton<ApiKeyRing>();
         services.AddSingleton<CrossOriginGuard>();
         services.AddHostedService<ApiKeysFile>();
 
-        // AddAuthentication would bring Data Protection, which writes keys that nothing uses, and warns on a read-only disk.
+        // AddAuthentication would add Data Protection, which writes unused keys and logs a warning on a read-only disk.
         services.AddWebEncoders().AddAuthenticationCore(authentication => authentication.DefaultScheme = ApiKeyHandler.SchemeName);
         new AuthenticationBuilder(services).AddScheme<AuthenticationSchemeOptions, ApiKeyHandler>(ApiKeyHandler.SchemeName, configureOptions: null);
         var authorization = services.AddAuthorizationBuilder();
@@ -120,30 +124,43 @@ internal static class LockService
         services.AddSingleton<Draining>();
         services.AddHostedService(provider => provider.GetRequiredService<Draining>());
         services.AddSingleton<StoreHealth>();
-        services.AddHealthChecks().AddCheck<StoreHealth>("store", tags: [StatusEndpoints.Ready]).AddCheck<ReadyCheck>("draining", tags: [StatusEndpoints.Ready]);
+        services.AddHealthChecks()
+            .AddCheck<StoreHealth>("store", tags: [StatusEndpoints.Ready])
+            .AddCheck<ReadyCheck>("draining", tags: [StatusEndpoints.Ready]);
 
+        AddHttpServices(services);
+    }
+
+    private static void AddHttpServices(IServiceCollection services)
+    {
         services.ConfigureHttpJsonOptions(json =>
         {
-            json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict; // Bodies are read in the same way, and the OpenAPI document says so.
-            foreach (var known in new IJsonTypeInfoResolver[] { LocksJson.Default, LeasesJson.Default, ElectionsJson.Default, JobsJson.Default, EventsJson.Default, ContentionJson.Default, StatusJson.Default, SequencesJson.Default, TransactionsJson.Default, ValuesJson.Default, ChangesJson.Default })
+            // Request bodies are parsed strictly, and this setting makes the OpenAPI document match.
+            json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
+            IJsonTypeInfoResolver[] resolvers =
+            [
+                LocksJson.Default, LeasesJson.Default, ElectionsJson.Default, JobsJson.Default, EventsJson.Default, ContentionJson.Default,
+                StatusJson.Default, SequencesJson.Default, TransactionsJson.Default, ValuesJson.Default, ChangesJson.Default,
+            ];
+            foreach (var known in resolvers)
                 json.SerializerOptions.TypeInfoResolverChain.Insert(0, known);
         });
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
         {
-            // The framework's own responses get the code that belongs to their status.
+            // Responses that the framework creates get the problem type that corresponds to their status code.
             if (problem.ProblemDetails.Type?.StartsWith(ProblemCodes.GetTypeUri(""), StringComparison.Ordinal) != true)
                 problem.ProblemDetails.Type = ProblemCodes.GetTypeUri(ProblemCodes.FromStatus(problem.HttpContext.Response.StatusCode));
             problem.ProblemDetails.Detail ??= AccessDetail.Find(problem.HttpContext) ?? ProblemCodes.GetDefaultDetail(problem.HttpContext.Response.StatusCode);
         });
         services.AddExceptionHandler<ServiceExceptionHandler>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
-        services.AddOpenApi(options => ServiceDocument.Describe(options)); // With a method group, the generator would leave out the comments.
+        services.AddOpenApi(options => ServiceDocument.Describe(options)); // With a method group, the generator would omit the XML comments.
     }
 
     private static int? AddTelemetry(WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<ServiceMetrics>();
-        builder.Services.AddSingleton<LockMetrics>(); // The factory gives it the instruments of the engine.
+        builder.Services.AddSingleton<LockMetrics>(); // Through the meter factory, it shares the engine's instruments.
         builder.Services.AddSingleton(provider => new MetricListener(MeteredSources.Meters, provider.GetRequiredService<IMeterFactory>()));
         builder.Services.AddOtlpExport(builder.Configuration);
         var port = MetricsPort.FindPort(builder.Configuration);

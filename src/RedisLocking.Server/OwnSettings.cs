@@ -11,15 +11,16 @@ using RedisLocking.Settings;
 
 namespace RedisLocking.Server;
 
-/// <summary>Checks the sections of the configuration that the service reads. If there are mistakes, the service does not start, and reports all of them.</summary>
+/// <summary>Validates the configuration sections that the service reads. If there are errors, the service reports them and fails to start.</summary>
 internal static class OwnSettings
 {
-    // The names of the options in the library, and the names that the user of the service has typed.
-    private static readonly (string Options, string Section)[] Names = [($"{nameof(RedisLockOptions)}.", "Redis:"), ($"{nameof(RedisStoreOptions)}.", "Store:")];
+    // Maps the library's option classes to the section names that the user writes in the service's configuration.
+    private static readonly (string Options, string Section)[] Names =
+        [($"{nameof(RedisLockOptions)}.", "Redis:"), ($"{nameof(RedisStoreOptions)}.", "Store:")];
 
-    /// <summary>Checks the sections, and converts values to the form that the framework reads.</summary>
+    /// <summary>Checks the sections, and converts their values to the formats that the configuration binder accepts.</summary>
     /// <returns>The unknown names that might belong to another program, and the warnings to log.</returns>
-    /// <exception cref="OptionsValidationException">There is a mistake.</exception>
+    /// <exception cref="OptionsValidationException">A setting is invalid.</exception>
     public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) Check(ConfigurationManager configuration)
     {
         var service = new SettingsReader();
@@ -40,27 +41,28 @@ internal static class OwnSettings
         return ([.. service.UnknownNames, .. library.UnknownNames], [.. service.Warnings]);
     }
 
-    /// <summary>Checks the options. The host would do the same, but would log a stack trace.</summary>
-    /// <exception cref="OptionsValidationException">There is a mistake.</exception>
+    /// <summary>Validates the bound options. The host would do the same, but would log a stack trace.</summary>
+    /// <exception cref="OptionsValidationException">An option is invalid.</exception>
     public static void Validate(IServiceProvider services)
     {
         try
         {
             services.GetRequiredService<IStartupValidator>().Validate();
         }
-        catch (OptionsValidationException one)
+        catch (OptionsValidationException exception)
         {
-            throw Wrong(one.Failures);
+            throw Wrong(exception.Failures);
         }
-        catch (AggregateException several) when (several.InnerExceptions.All(one => one is OptionsValidationException))
+        catch (AggregateException aggregate) when (aggregate.InnerExceptions.All(inner => inner is OptionsValidationException))
         {
-            throw Wrong(several.InnerExceptions.Cast<OptionsValidationException>().SelectMany(one => one.Failures));
+            throw Wrong(aggregate.InnerExceptions.Cast<OptionsValidationException>().SelectMany(inner => inner.Failures));
         }
     }
 
-    /// <summary>The exception that stops the start and reports the mistakes.</summary>
+    /// <summary>Creates the exception that reports the errors and prevents the service from starting.</summary>
     public static OptionsValidationException Wrong(IEnumerable<string> mistakes) =>
         new(ServiceOptions.Section, typeof(ServiceOptions), [.. mistakes.Select(Rename).Distinct(StringComparer.Ordinal)]);
 
-    private static string Rename(string mistake) => Names.Aggregate(mistake, (text, name) => text.Replace(name.Options, name.Section, StringComparison.Ordinal));
+    private static string Rename(string mistake) =>
+        Names.Aggregate(mistake, (text, name) => text.Replace(name.Options, name.Section, StringComparison.Ordinal));
 }

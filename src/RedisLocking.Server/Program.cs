@@ -4,13 +4,13 @@ using RedisLocking.Server.Status;
 
 namespace RedisLocking.Server;
 
-/// <summary>Runs the service. The argument <c>create-key</c> creates an API key, and <c>healthcheck</c> asks the running service whether it is alive.</summary>
+/// <summary>Runs the service. The argument <c>create-key</c> creates an API key instead, and <c>healthcheck</c> probes a running service.</summary>
 internal static class Program
 {
-    /// <summary>The configuration is wrong (EX_CONFIG of sysexits.h).</summary>
+    /// <summary>The exit code for an invalid configuration (EX_CONFIG in sysexits.h).</summary>
     private const int Misconfigured = 78;
 
-    /// <summary>A part of the service has failed (EX_SOFTWARE).</summary>
+    /// <summary>The exit code for a failed background service (EX_SOFTWARE in sysexits.h).</summary>
     private const int InternalError = 70;
 
     private static async Task<int> Main(string[] args)
@@ -30,7 +30,7 @@ internal static class Program
             var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();
             await app.RunAsync();
 
-            // The host ends in the same way if a background service has failed. Without this exit code, it might not be restarted.
+            // RunAsync also returns normally if a background service fails. Without this exit code, the process might not be restarted.
             return background.Exists(service => service.ExecuteTask is { IsFaulted: true }) ? InternalError : 0;
         }
         catch (OptionsValidationException wrong)

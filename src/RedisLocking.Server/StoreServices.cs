@@ -11,13 +11,14 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server;
 
-/// <summary>Registers the store of the locks and values: Redis, or this process.</summary>
+/// <summary>Registers the store for locks and values, which is either Redis or the memory of this process.</summary>
 internal static class StoreServices
 {
     private const string Section = "Redis";
     private const string Values = "Store";
+    private const string ConnectionStringKey = $"{Section}:{nameof(RedisLockOptions.ConnectionString)}";
 
-    // A write may wait for the reading that is under way, for its own, and for the writes before it.
+    // A write might wait for a memory check that is in progress, for its own check, and for the preceding writes.
     private const int DeadlinesForAdmission = 3;
 
     public static void AddStore(this IHostApplicationBuilder builder)
@@ -26,7 +27,10 @@ internal static class StoreServices
         var isRedis = GetConnectionString(builder.Configuration) is not null;
         var passwordFile = TextOf(redis[nameof(RedisLockOptions.PasswordFile)]);
         if (passwordFile is not null && !isRedis)
-            throw OwnSettings.Wrong([$"{Section}:{nameof(RedisLockOptions.PasswordFile)} is set, but {Section}:{nameof(RedisLockOptions.ConnectionString)} is not. Without it, the locks would be in this process."]);
+        {
+            var passwordFileKey = $"{redis.Path}:{nameof(RedisLockOptions.PasswordFile)}";
+            throw OwnSettings.Wrong([$"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without it, the locks would be in this process."]);
+        }
 
         var services = builder.Services;
         if (TextOf(builder.Configuration[MemoryLimit.Name]) is { } limit)
@@ -52,7 +56,7 @@ internal static class StoreServices
             services.AddRedisOptimisticStore(builder.Configuration.GetSection(Values));
             services.PostConfigure<RedisStoreOptions>(values =>
             {
-                // The password of the locks' server must not be sent to another one.
+                // The password for the lock server must not be sent to a different server.
                 values.PasswordFile = TextOf(values.PasswordFile) ?? (values.ConnectionString is null ? passwordFile : null);
                 values.ConnectionString ??= GetConnectionString(builder.Configuration);
             });
@@ -71,7 +75,7 @@ internal static class StoreServices
     {
         var limit = MemoryLimit.Parse(text) ?? throw OwnSettings.Wrong([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
         if (!isRedis)
-            throw OwnSettings.Wrong([$"{MemoryLimit.Name} is set, but {Section}:{nameof(RedisLockOptions.ConnectionString)} is not. It limits only the memory of Redis."]);
+            throw OwnSettings.Wrong([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. It limits only the memory of Redis."]);
         services.AddSingleton(limit);
         services.AddSingleton(provider => new LockReserve(
             limit,
@@ -83,7 +87,7 @@ internal static class StoreServices
     /// <summary>Reads the current connection string, so that reloaded credentials are used. Returns null if it's empty.</summary>
     private static string? GetConnectionString(IConfiguration configuration)
     {
-        var value = configuration[$"{Section}:{nameof(RedisLockOptions.ConnectionString)}"];
+        var value = configuration[ConnectionStringKey];
         if (string.IsNullOrEmpty(value))
             value = configuration[ConnectionString.ConfigurationKey];
 
@@ -92,6 +96,6 @@ internal static class StoreServices
         return string.IsNullOrEmpty(connectionString) ? null : connectionString;
     }
 
-    /// <summary>An empty variable counts as not set.</summary>
+    /// <summary>Removes surrounding quotes, and returns null for an empty value, which is treated as not set.</summary>
     private static string? TextOf(string? text) => SettingValue.Unquote(text) is { Length: > 0 } value ? value : null;
 }

@@ -8,7 +8,7 @@ using RedisLocking.Core.Text;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>The options for the store. Each has an environment variable, which the command line overrides.</summary>
+/// <summary>Defines the options that select the lock store. Each has an environment variable, which the command line overrides.</summary>
 internal sealed class Connection
 {
     private const string DefaultRedis = "localhost:6379";
@@ -19,14 +19,16 @@ internal sealed class Connection
 
     private readonly Option<string> _redis = new("--redis")
     {
-        Description = $"The Redis server: host:port,password=…,ssl=true or redis://…, with serviceName=… Sentinels, or some nodes of a Cluster (REDISLOCK_REDIS, or ConnectionStrings__Redis; default: {DefaultRedis})",
+        Description = "The Redis server: host:port,password=…,ssl=true or redis://…, Sentinels with serviceName=…, or some nodes of a Cluster "
+            + $"(REDISLOCK_REDIS, or ConnectionStrings__Redis; default: {DefaultRedis})",
         HelpName = "connection",
         Recursive = true,
     };
 
     private readonly Option<string> _passwordFile = new("--password-file")
     {
-        Description = "A file with the password of Redis. It is read again when a login is refused, so the password may change while a lock is held (REDISLOCK_PASSWORD_FILE)",
+        Description = "A file that contains the Redis password. It is read again if a login is rejected, so the password can change while a lock is held "
+            + "(REDISLOCK_PASSWORD_FILE)",
         HelpName = "file",
         Recursive = true,
     };
@@ -40,14 +42,14 @@ internal sealed class Connection
 
     private readonly Option<string> _apiKey = new("--api-key")
     {
-        Description = "The API key for the lock service. The variable keeps it out of ps (REDISLOCK_API_KEY)",
+        Description = "The API key for the lock service. Use the variable to hide it from ps (REDISLOCK_API_KEY)",
         HelpName = "key",
         Recursive = true,
     };
 
     private readonly Option<string> _prefix = new("--prefix")
     {
-        Description = "The beginning of all keys in Redis. Locks with different prefixes are different locks (REDISLOCK_PREFIX; default: locks)",
+        Description = "The prefix of all keys in Redis. Locks with different prefixes are independent (REDISLOCK_PREFIX; default: locks)",
         HelpName = "prefix",
         Recursive = true,
     };
@@ -61,8 +63,8 @@ internal sealed class Connection
 
     public IEnumerable<Option> Options => [_redis, _passwordFile, _server, _apiKey, _prefix, _timeout];
 
-    /// <summary>The store that the options name. It does not connect yet.</summary>
-    /// <exception cref="CommandException">Both stores are named, or a value is invalid.</exception>
+    /// <summary>Creates the backend that the options specify, without connecting yet.</summary>
+    /// <exception cref="CommandException">Both a Redis server and a lock service are specified, or a value is invalid.</exception>
     /// <exception cref="ArgumentException">A value is out of range.</exception>
     public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock)
     {
@@ -75,32 +77,45 @@ internal sealed class Connection
         return new RedisBackend(options, clock);
     }
 
-    /// <summary>The options for the Redis that the command line names.</summary>
-    /// <exception cref="CommandException">A lock service is named, or a value is invalid.</exception>
-    public RedisLockOptions RedisOptions(ParseResult parsed) => Choose(parsed) is (var redis, null)
-        ? new RedisLockOptions
+    /// <summary>Creates the provider options for the specified Redis server.</summary>
+    /// <exception cref="CommandException">A lock service is specified, or a value is invalid.</exception>
+    public RedisLockOptions RedisOptions(ParseResult parsed)
+    {
+        var (redis, server) = Choose(parsed);
+        if (server is not null)
+        {
+            throw CommandException.Usage(
+                $"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Specify the service's Redis server with --redis.");
+        }
+
+        return new RedisLockOptions
         {
             ConnectionString = ValidateConnectionString(redis ?? Variable("ConnectionStrings__Redis") ?? DefaultRedis),
             PasswordFile = PasswordPath(parsed),
             KeyPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
             OperationDeadline = Timeout(parsed),
-        }
-        : throw CommandException.Usage($"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Name the Redis of the service with --redis.");
+        };
+    }
 
-    /// <summary>The store that the command line names. If it names none, the environment decides.</summary>
+    /// <summary>Returns the store that the command line specifies. If it specifies none, the environment variables are used.</summary>
     private (string? Redis, string? Server) Choose(ParseResult parsed)
     {
         (string? Redis, string? Server) typed = (parsed.GetValue(_redis), parsed.GetValue(_server));
         var chosen = typed is (null, null) ? (Variable("REDISLOCK_REDIS"), Variable("REDISLOCK_SERVER")) : typed;
-        return chosen switch
+        var error = chosen switch
         {
-            (not null, not null) when typed is (null, null) => throw CommandException.Usage("REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service."),
-            (not null, not null) => throw CommandException.Usage("--redis and --server cannot be used together. Name a Redis server, or a lock service."),
-            (_, not null) when parsed.GetValue(_prefix) is not null => throw CommandException.Usage("--prefix is for a Redis server. A lock service has its own prefix."),
-            (_, not null) when parsed.GetValue(_passwordFile) is not null => throw CommandException.Usage("--password-file is for a Redis server. A lock service takes --api-key."),
-            (not null, _) when parsed.GetValue(_apiKey) is not null => throw CommandException.Usage("--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…"),
-            _ => chosen,
+            (not null, not null) when typed is (null, null) =>
+                "REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service.",
+            (not null, not null) => "--redis and --server cannot be used together. Specify either a Redis server or a lock service.",
+            (_, not null) when parsed.GetValue(_prefix) is not null => "--prefix is for a Redis server. A lock service has its own prefix.",
+            (_, not null) when parsed.GetValue(_passwordFile) is not null => "--password-file is for a Redis server. A lock service takes --api-key.",
+            (not null, _) when parsed.GetValue(_apiKey) is not null =>
+                "--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…",
+            _ => null,
         };
+        if (error is not null)
+            throw CommandException.Usage(error);
+        return chosen;
     }
 
     private IEnumerable<string> GetWarnings(ParseResult parsed, RedisLockOptions options)
@@ -129,14 +144,18 @@ internal sealed class Connection
         return connectionString;
     }
 
-    // The library checks this too, but its message names its own option.
-    private string? PasswordPath(ParseResult parsed) => Value(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE") switch
+    // The library also checks the file, but its message refers to the library's option instead of the flag.
+    private string? PasswordPath(ParseResult parsed)
     {
-        null => null,
-        var path when string.IsNullOrWhiteSpace(path) => throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty."),
-        var path when PasswordFile.WhyUnusable(path) is { } why => throw CommandException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {why}"),
-        var path => path,
-    };
+        var path = Value(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE");
+        if (path is null)
+            return null;
+        if (string.IsNullOrWhiteSpace(path))
+            throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty.");
+        if (PasswordFile.WhyUnusable(path) is { } reason)
+            throw CommandException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {reason}");
+        return path;
+    }
 
     private TimeSpan Timeout(ParseResult parsed)
     {
@@ -156,6 +175,6 @@ internal sealed class Connection
 
     private static string? Value(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? Variable(variable);
 
-    // An empty variable in a unit file or a manifest means that it is not set.
+    // An empty variable in a systemd unit or a manifest is treated as not set.
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -5,16 +5,26 @@ using RedisLocking.Core.Text;
 
 namespace RedisLocking.Cli.Commands;
 
-/// <summary>The options for a lease of any kind.</summary>
+/// <summary>Defines the options that apply to every kind of lease.</summary>
 internal sealed class HoldOptions
 {
     private const int LongestOwner = 128;
 
-    private readonly Option<string> _ttl = new("--ttl") { Description = "How long the lock outlives a crash: 100ms to 24h (default: 30s)", HelpName = "duration" };
-    private readonly Option<string> _owner = new("--owner") { Description = "A label that list shows (default: user@machine/pid)", HelpName = "label" };
+    private readonly Option<string> _ttl = new("--ttl")
+    {
+        Description = "How long the lock outlives a crash: 100ms to 24h (default: 30s)",
+        HelpName = "duration",
+    };
+
+    private readonly Option<string> _owner = new("--owner")
+    {
+        Description = "A label that the list command shows (default: user@machine/pid)",
+        HelpName = "label",
+    };
 
     public IEnumerable<Option> Options => [_ttl, _owner];
 
+    /// <summary>Returns the TTL and the owner label.</summary>
     /// <exception cref="CommandException">A value is invalid or out of range.</exception>
     public (TimeSpan Ttl, string Owner) Read(ParseResult parsed)
     {
@@ -24,7 +34,7 @@ internal sealed class HoldOptions
             : throw CommandException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
     }
 
-    /// <summary>The duration that was typed, or the default.</summary>
+    /// <summary>Returns the duration that the option specifies, or <paramref name="unset"/> if the option is missing.</summary>
     public static TimeSpan Duration(ParseResult parsed, Option<string> option, TimeSpan unset)
     {
         if (parsed.GetValue(option) is not { } text)

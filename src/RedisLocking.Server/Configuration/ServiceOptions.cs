@@ -1,27 +1,32 @@
 namespace RedisLocking.Server.Configuration;
 
-/// <summary>The limits in the section <c>Service</c>, and how the service stops. They are checked at startup, and the message names the option.</summary>
+/// <summary>Provides the limits and shutdown options in the <c>Service</c> section. They're validated at startup.</summary>
 internal sealed class ServiceOptions
 {
     public const string Section = "Service";
 
-    /// <summary>The longest time that a request may wait for a lock.</summary>
-    /// <value>0 to 10 min. Default: 1 min. A longer wait is refused with 400.</value>
+    /// <summary>Gets or sets the maximum time that a request can wait for a lock.</summary>
+    /// <value>From zero to 10 minutes. The default is 1 minute. A request for a longer wait is rejected with 400.</value>
     public TimeSpan MaxWait { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How many requests may wait for locks on this replica at the same time.</summary>
-    /// <value>1 to 100,000. Default: 10,000. Further requests get 429, as do requests that exceed the memory limit for waiters.</value>
+    /// <summary>Gets or sets how many requests can wait for locks concurrently on this service instance.</summary>
+    /// <value>From 1 to 100,000. The default is 10,000. Additional requests get 429, as do requests that exceed the memory limit for waiters.</value>
     public int MaxWaiting { get; set; } = 10_000;
 
-    /// <summary>How many requests per second each API key may send to this replica. Callers without a key may send a hundredth of it.</summary>
-    /// <value>1 to 1,000,000. Default: 10,000. More are refused with 429.</value>
+    /// <summary>Gets or sets how many requests per second each API key can send to this service instance. Callers without a key get 1% of that.</summary>
+    /// <value>From 1 to 1,000,000. The default is 10,000. Additional requests are rejected with 429.</value>
     public int RequestsPerSecond { get; set; } = 10_000;
 
-    /// <summary>The path under which a proxy serves the service, if there is one. Requests with and without it are accepted, and the <c>Location</c> of a lease begins with it.</summary>
-    /// <value>A path such as <c>/tools/locks</c>. Default: none. <c>X-Forwarded-Prefix</c> of a request takes precedence.</value>
+    /// <summary>
+    /// Gets or sets the path under which a proxy exposes the service. Requests are accepted with and without it, and the <c>Location</c> of a
+    /// lease starts with it.
+    /// </summary>
+    /// <value>A path such as <c>/tools/locks</c>. The default is null. A request's <c>X-Forwarded-Prefix</c> header takes precedence.</value>
     public string? PathBase { get; set; }
 
-    /// <summary>How long requests are served after SIGTERM while <c>/readyz</c> answers 503, so that load balancers notice it.</summary>
-    /// <value>0 to 5 min. Default: 0. Use 10 s for a load balancer that checks every 5 s.</value>
+    /// <summary>
+    /// Gets or sets how long requests are still served after SIGTERM while <c>/readyz</c> returns 503, so that load balancers detect the shutdown.
+    /// </summary>
+    /// <value>From zero to 5 minutes. The default is zero. Use 10 s for a load balancer that checks every 5 s.</value>
     public TimeSpan DrainDelay { get; set; }
 }

@@ -3,7 +3,7 @@ using RedisLocking.Server.Settings;
 
 namespace RedisLocking.Server.Configuration;
 
-/// <summary>Stops the start if an option would make requests fail later.</summary>
+/// <summary>Makes the service fail to start if an option would cause requests to fail later.</summary>
 internal sealed class ServiceOptionsValidator : IValidateOptions<ServiceOptions>
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);

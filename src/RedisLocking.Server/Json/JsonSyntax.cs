@@ -5,14 +5,14 @@ using System.Text.Unicode;
 
 namespace RedisLocking.Server.Json;
 
-/// <summary>Finds the first mistake in a text that should be JSON.</summary>
+/// <summary>Finds the first syntax error in a JSON document.</summary>
 internal static class JsonSyntax
 {
     private const int MostLevels = 1000;
 
-    /// <summary>The mistake, as the end of a sentence that begins with "It is". Null if the text is JSON.</summary>
-    /// <param name="text">The text in UTF-8, without a byte-order mark.</param>
-    /// <param name="isForPeople">Whether comments, and commas after the last element, are allowed.</param>
+    /// <summary>Returns a description of the error that completes a sentence such as "The body is", or null if the JSON is valid.</summary>
+    /// <param name="text">The UTF-8 document, without a byte order mark.</param>
+    /// <param name="isForPeople">Whether comments and trailing commas are allowed.</param>
     public static string? FindMistake(ReadOnlySpan<byte> text, bool isForPeople = false)
     {
         if (FindOtherEncoding(text) is { } encoding)
@@ -38,24 +38,38 @@ internal static class JsonSyntax
             var at = OffsetOf(text, line, (int)(mistake.BytePositionInLine ?? 0));
             var character = Encoding.UTF8.GetCharCount(text[OffsetOf(text, line, 0)..at]) + 1;
             var why = reader.CurrentDepth >= MostLevels ? $"there are more than {MostLevels} levels" : Explain(text[at..], text[..at], isForPeople);
-            return string.Create(CultureInfo.InvariantCulture, $"no valid JSON at line {line + 1}, character {character}: {why}");
+            return string.Create(CultureInfo.InvariantCulture, $"not valid JSON at line {line + 1}, character {character}: {why}");
         }
     }
 
     private static string? FindOtherEncoding(ReadOnlySpan<byte> text)
     {
-        if (text.StartsWith((ReadOnlySpan<byte>)[0xFF, 0xFE]) || text.StartsWith((ReadOnlySpan<byte>)[0xFE, 0xFF]) || text[..Math.Min(2, text.Length)].Contains((byte)0))
+        var hasUtf16Mark = text.StartsWith((ReadOnlySpan<byte>)[0xFF, 0xFE]) || text.StartsWith((ReadOnlySpan<byte>)[0xFE, 0xFF]);
+        var startsWithZeroByte = text[..Math.Min(2, text.Length)].Contains((byte)0);
+        if (hasUtf16Mark || startsWithZeroByte)
             return "UTF-16, and JSON must be UTF-8";
         if (Utf8.IsValid(text))
             return null;
-        var (line, column) = (1, 1);
-        while (Rune.DecodeFromUtf8(text, out var one, out var length) == System.Buffers.OperationStatus.Done)
+
+        var line = 1;
+        var column = 1;
+        while (Rune.DecodeFromUtf8(text, out var rune, out var length) == System.Buffers.OperationStatus.Done)
         {
-            (line, column) = one.Value == '\n' ? (line + 1, 1) : (line, column + 1);
+            if (rune.Value == '\n')
+            {
+                line++;
+                column = 1;
+            }
+            else
+            {
+                column++;
+            }
+
             text = text[length..];
         }
 
-        return string.Create(CultureInfo.InvariantCulture, $"not UTF-8 at line {line}, character {column}. JSON must be UTF-8, and not Latin-1 or Windows-1252");
+        return string.Create(
+            CultureInfo.InvariantCulture, $"not UTF-8 at line {line}, character {column}. JSON must be UTF-8, and not Latin-1 or Windows-1252");
     }
 
     private static string Explain(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> before, bool allowsComments)
@@ -67,8 +81,8 @@ internal static class JsonSyntax
             '}' or ']' when before.TrimEnd(" \t\r\n"u8).EndsWith(","u8) => "there is a comma before the closing bracket",
             '#' when allowsComments => "a comment must start with // instead of #",
             '/' or '#' when !allowsComments => "comments are not allowed",
-            '\'' or '‘' or '’' or '“' or '”' or '„' => "texts and names need straight double quotes",
-            _ when Rune.IsControl(found) => "a text must not contain a line break or another control character",
+            '\'' or '‘' or '’' or '“' or '”' or '„' => "strings and names need straight double quotes",
+            _ when Rune.IsControl(found) => "a string must not contain a line break or another control character",
             _ => $"'{found}' is not expected there",
         };
     }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Server.Settings;
 
-/// <summary>Recognizes paths that are the same encoded and decoded, such as <c>/tools/locks</c>.</summary>
+/// <summary>Recognizes URL paths that need no percent-encoding, such as <c>/tools/locks</c>.</summary>
 internal static partial class PlainPath
 {
     public static bool IsMatch(string text) => Pattern().IsMatch(text);
