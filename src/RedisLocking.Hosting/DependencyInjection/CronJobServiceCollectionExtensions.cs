@@ -12,22 +12,23 @@ using RedisLocking.Retries;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds jobs that run on a schedule, once for each occurrence, on one of several servers.</summary>
+/// <summary>Provides an extension method that adds scheduled jobs. Each occurrence runs once, on one of the application instances.</summary>
 public static class CronJobServiceCollectionExtensions
 {
     /// <summary>
-    /// Runs the job once for each occurrence of <paramref name="cron"/>, on one of the servers that make this call. If that server fails
-    /// or dies, another one starts the run again. The schedule follows the store's clock. <see cref="JobSchedulerOptions"/> keeps
-    /// the jobs of applications apart that share a store.
+    /// Runs the job once for each occurrence of <paramref name="cron"/>, on one of the application instances that call this method. If the run
+    /// fails or its instance crashes, it's retried, possibly on another instance. The schedule follows the lock store's clock. If multiple
+    /// applications share a store, use <see cref="JobSchedulerOptions"/> to separate their jobs.
     /// </summary>
     /// <typeparam name="TJob">
-    /// The job. Each run gets it from a new scope. The start creates it once: a missing service stops the start, and any other failure is logged.
+    /// The job, which is resolved from a new scope for each run. It's also created once at startup. If a dependency isn't registered, the
+    /// application fails to start. Any other failure is logged.
     /// </typeparam>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="name">The name of the job and of its mutex, which must be the same on all servers.</param>
-    /// <param name="cron">Five fields such as <c>0 2 * * *</c>, six with the seconds first, or a name such as <c>@daily</c>.</param>
-    /// <param name="configure">Sets the time zone, the rule for missed runs, and the attempts.</param>
-    /// <exception cref="ArgumentException">The expression, the time zone or an option is wrong, or the name already has a job.</exception>
+    /// <param name="services">The service collection.</param>
+    /// <param name="name">The name of the job and of its mutex, which must be the same on all instances.</param>
+    /// <param name="cron">Five fields such as <c>0 2 * * *</c>, six fields with the seconds first, or a name such as <c>@daily</c>.</param>
+    /// <param name="configure">A callback that configures the time zone, the handling of missed runs, and retries.</param>
+    /// <exception cref="ArgumentException">The expression, the time zone or an option is invalid, or a job with this name already exists.</exception>
     public static IServiceCollection AddCronJob<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TJob>(
         this IServiceCollection services, LockName name, string cron, Action<CronJobOptions>? configure = null)
         where TJob : class, ICronJob
@@ -40,7 +41,7 @@ public static class CronJobServiceCollectionExtensions
             throw new ArgumentException($"Job '{name}': {mistake}", nameof(configure));
         var schedule = ParseSchedule(name, cron, options.TimeZone);
         if (services.Any(service => service.IsKeyedService && service.ServiceType == typeof(CronSchedule) && Equals(service.ServiceKey, name.Value)))
-            throw new ArgumentException($"There already is a job '{name}'. Each job needs its own name.", nameof(name));
+            throw new ArgumentException($"A job named '{name}' is already registered. Each job needs its own name.", nameof(name));
 
         services.TryAddScoped<TJob>();
         services.TryAddSingleton(static provider => new JobMetrics(provider.GetService<IMeterFactory>()));
@@ -61,10 +62,15 @@ public static class CronJobServiceCollectionExtensions
             job, shared, services.GetRequiredService<JobMetrics>(), services.GetService<IHostApplicationLifetime>(), services.GetTime(), services.GetLogger());
     }
 
-    // A configuration without the value can give an empty text.
-    private static JobScheduler FindScheduler(string? application, IHostEnvironment? host) => string.IsNullOrEmpty(application)
-        ? new(JobSchedulers.Sanitize(host?.ApplicationName) ?? JobSchedulers.ProcessDefault.Application) { Environment = JobSchedulers.Sanitize(host?.EnvironmentName) }
-        : ReadOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
+    // A missing configuration value can be bound as an empty string.
+    private static JobScheduler FindScheduler(string? application, IHostEnvironment? host)
+    {
+        if (!string.IsNullOrEmpty(application))
+            return ReadOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
+
+        var hostName = JobSchedulers.Sanitize(host?.ApplicationName) ?? JobSchedulers.ProcessDefault.Application;
+        return new JobScheduler(hostName) { Environment = JobSchedulers.Sanitize(host?.EnvironmentName) };
+    }
 
     private static LockName AddPrefix(string? prefix, LockName name) =>
         string.IsNullOrEmpty(prefix) ? name : ReadOption(nameof(JobSchedulerOptions.NamePrefix), () => new LockName(prefix + name.Value));
@@ -77,7 +83,7 @@ public static class CronJobServiceCollectionExtensions
         }
         catch (ArgumentException mistake)
         {
-            throw new InvalidOperationException($"{nameof(JobSchedulerOptions)}.{option} is wrong. {mistake.Message}", mistake);
+            throw new InvalidOperationException($"{nameof(JobSchedulerOptions)}.{option} is invalid. {mistake.Message}", mistake);
         }
     }
 

@@ -5,7 +5,7 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Finds what the background services of this package need.</summary>
+/// <summary>Resolves the dependencies of this package's background services.</summary>
 internal static class HostServices
 {
     public static ILockProvider GetLocks(this IServiceProvider services, object? key) =>
@@ -13,5 +13,6 @@ internal static class HostServices
 
     public static TimeProvider GetTime(this IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
 
-    public static ILogger GetLogger(this IServiceProvider services) => services.GetService<ILoggerFactory>()?.CreateLogger(HostingLog.Category) ?? NullLogger.Instance;
+    public static ILogger GetLogger(this IServiceProvider services) =>
+        services.GetService<ILoggerFactory>()?.CreateLogger(HostingLog.Category) ?? NullLogger.Instance;
 }

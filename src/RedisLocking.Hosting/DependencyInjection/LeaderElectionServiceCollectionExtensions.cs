@@ -8,23 +8,23 @@ using RedisLocking.Retries;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds background services that run on only one of several servers: the leader.</summary>
+/// <summary>Provides an extension method that adds background services that run on only one application instance, the leader.</summary>
 public static class LeaderElectionServiceCollectionExtensions
 {
     /// <summary>
-    /// Runs the service while this server leads <paramref name="election"/>. The application campaigns from the end of its
-    /// start until it begins to stop, with the registered <see cref="ILockProvider"/>. <see cref="ILeadershipStatus"/> shows the state. It is
-    /// registered with the election's name as its key, and also without a key.
+    /// Runs the service while this application instance is the leader of <paramref name="election"/>. The instance campaigns with the registered
+    /// <see cref="ILockProvider"/>, from when the application has started until it starts to shut down. <see cref="ILeadershipStatus"/> reports
+    /// the state. It's registered both with the election's name as its key and without a key.
     /// </summary>
     /// <typeparam name="TService">The service, which is registered as a singleton.</typeparam>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="election">The name of the election, which must be the same on all servers. Each election has one service.</param>
-    /// <param name="configure">Sets the proclaimed value and the lease options.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="election">The name of the election, which must be the same on all instances. Each election has one service.</param>
+    /// <param name="configure">A callback that configures the leader's published value and the lease options.</param>
     /// <remarks>
-    /// If the service ends or fails, or if the store does not answer, there is a pause before the next campaign. The
-    /// pause is 1 second at first and doubles after each failure, up to 30 seconds. The actual pause is a random value
-    /// between half of it and all of it. After a lost leadership, the next campaign starts at once. A service has as long
-    /// to stop as the host gives its background services (<c>HostOptions.ShutdownTimeout</c>). Then this server resigns.
+    /// If the service completes or fails, or if the store is unavailable, the next campaign is delayed. The maximum delay starts at 1 second and
+    /// doubles after each failure, up to 30 seconds. The actual delay is a random value between 50% and 100% of the maximum. After the leadership
+    /// is lost, the next campaign starts immediately. During shutdown, the service has as much time to stop as any background service
+    /// (<c>HostOptions.ShutdownTimeout</c>). The instance then resigns.
     /// </remarks>
     /// <exception cref="ArgumentException">The election already has a service, or an option is out of range.</exception>
     public static IServiceCollection AddLeaderElectedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
@@ -33,7 +33,9 @@ public static class LeaderElectionServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(election);
-        if (services.Any(service => service.IsKeyedService && service.ServiceType == typeof(ILeadershipStatus) && Equals(service.ServiceKey, election.Value)))
+        var isRegistered = services.Any(
+            service => service.IsKeyedService && service.ServiceType == typeof(ILeadershipStatus) && Equals(service.ServiceKey, election.Value));
+        if (isRegistered)
             throw new ArgumentException($"Election '{election}' already has a service. Each service needs its own election.", nameof(election));
 
         var options = new LeaderElectionOptions();

@@ -2,107 +2,119 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The log messages of this package, with the category <c>RedisLocking.Hosting</c>. The ids are stable, so alerts can use them.</summary>
+/// <summary>Defines the log messages in the <c>RedisLocking.Hosting</c> category. The event IDs are stable, so alerts can use them.</summary>
 internal static partial class HostingLog
 {
     public const string Category = "RedisLocking.Hosting";
 
-    [LoggerMessage(1, LogLevel.Information, "This server leads '{Election}' with fencing token {FencingToken}; {Service} starts")]
+    [LoggerMessage(1, LogLevel.Information, "This instance leads '{Election}' with fencing token {FencingToken}. Starting {Service}")]
     public static partial void Leads(this ILogger logger, LockName election, FencingToken fencingToken, string service);
 
-    [LoggerMessage(2, LogLevel.Warning, "This server has lost the leadership of '{Election}' (token {FencingToken}); {Service} was cancelled and has ended")]
+    [LoggerMessage(2, LogLevel.Warning, "This instance has lost the leadership of '{Election}' (token {FencingToken}). {Service} was canceled and has stopped")]
     public static partial void Lost(this ILogger logger, LockName election, FencingToken fencingToken, string service);
 
-    [LoggerMessage(3, LogLevel.Error, "{Service}, which runs on the leader of '{Election}', failed; this server resigns, and campaigns again in {Pause}")]
+    [LoggerMessage(3, LogLevel.Error, "{Service}, which runs on the leader of '{Election}', failed. This instance resigns, and campaigns again in {Pause}")]
     public static partial void Failed(this ILogger logger, Exception failure, LockName election, string service, TimeSpan pause);
 
-    [LoggerMessage(4, LogLevel.Information, "{Service}, which runs on the leader of '{Election}', has ended; this server resigns, and campaigns again in {Pause}")]
+    [LoggerMessage(
+        4, LogLevel.Information, "{Service}, which runs on the leader of '{Election}', has completed. This instance resigns, and campaigns again in {Pause}")]
     public static partial void Ended(this ILogger logger, LockName election, string service, TimeSpan pause);
 
-    [LoggerMessage(5, LogLevel.Warning, "This server cannot campaign for '{Election}' now ({Why}); it tries again in {Pause}")]
+    [LoggerMessage(5, LogLevel.Warning, "This instance cannot campaign for '{Election}' now ({Why}). Retrying in {Pause}")]
     public static partial void CannotCampaign(this ILogger logger, LockName election, string why, TimeSpan pause);
 
-    [LoggerMessage(6, LogLevel.Information, "This server resigns from '{Election}' because the application stops")]
+    [LoggerMessage(6, LogLevel.Information, "This instance resigns from '{Election}' because the application is stopping")]
     public static partial void Resigns(this ILogger logger, LockName election);
 
     [LoggerMessage(
         7,
         LogLevel.Warning,
-        "{Service}, which runs on the leader of '{Election}', still runs {Patience} after its cancellation. Another server may lead. Let it observe its token")]
+        "{Service}, which runs on the leader of '{Election}', is still running {Patience} after its cancellation. "
+        + "Another instance might be the leader. Make the service observe its cancellation token")]
     public static partial void IgnoresCancellation(this ILogger logger, LockName election, string service, TimeSpan patience);
 
     [LoggerMessage(
         8,
         LogLevel.Warning,
         "{Waiter} has waited {Waited} for the application to start, and does nothing until then. "
-        + "If the start waits for it or never ends, set WaitsForApplicationStart to false in its options")]
+        + "If startup waits for it or never completes, set WaitsForApplicationStart to false in its options")]
     public static partial void WaitsForStart(this ILogger logger, string waiter, TimeSpan waited);
 
     [LoggerMessage(10, LogLevel.Information, "Job '{Job}' is next due at {Occurrence:u}")]
     public static partial void JobIsDue(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
-    [LoggerMessage(11, LogLevel.Information, "This server runs job '{Job}' for {Occurrence:u}, attempt {Attempt}, with fencing token {FencingToken}")]
+    [LoggerMessage(11, LogLevel.Information, "This instance runs job '{Job}' for {Occurrence:u}, attempt {Attempt}, with fencing token {FencingToken}")]
     public static partial void JobStarts(this ILogger logger, LockName job, DateTimeOffset occurrence, int attempt, FencingToken fencingToken);
 
-    [LoggerMessage(12, LogLevel.Information, "This server has completed job '{Job}' for {Occurrence:u}")]
+    [LoggerMessage(12, LogLevel.Information, "This instance has completed job '{Job}' for {Occurrence:u}")]
     public static partial void JobCompleted(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
     [LoggerMessage(13, LogLevel.Error, "Job '{Job}' failed for {Occurrence:u}, in attempt {Attempt} of {MaxAttempts}")]
     public static partial void JobFailed(this ILogger logger, Exception failure, LockName job, DateTimeOffset occurrence, int attempt, int maxAttempts);
 
-    [LoggerMessage(14, LogLevel.Error, "Job '{Job}' is given up for {Occurrence:u}, because {MaxAttempts} attempts failed or were interrupted")]
+    [LoggerMessage(14, LogLevel.Error, "Job '{Job}' is abandoned for {Occurrence:u}, because {MaxAttempts} attempts failed or were interrupted")]
     public static partial void JobGivenUp(this ILogger logger, LockName job, DateTimeOffset occurrence, int maxAttempts);
 
     [LoggerMessage(15, LogLevel.Warning, "The run of job '{Job}' was interrupted: {Why}")]
     public static partial void JobLost(this ILogger logger, LockName job, string why);
 
-    [LoggerMessage(16, LogLevel.Warning, "This server cannot run job '{Job}' now ({Why}); it tries again in {Pause}")]
+    [LoggerMessage(16, LogLevel.Warning, "This instance cannot run job '{Job}' now ({Why}). Retrying in {Pause}")]
     public static partial void JobCannotRun(this ILogger logger, LockName job, string why, TimeSpan pause);
 
-    [LoggerMessage(17, LogLevel.Warning, "Job '{Job}' skips its missed occurrences from {First:u}, and goes on with {Occurrence:u}, because MissedRuns is {Rule}")]
+    [LoggerMessage(
+        17, LogLevel.Warning, "Job '{Job}' skips its missed occurrences from {First:u}, and continues with {Occurrence:u}, because MissedRuns is {Rule}")]
     public static partial void JobSkips(this ILogger logger, LockName job, DateTimeOffset first, DateTimeOffset occurrence, string rule);
 
-    [LoggerMessage(18, LogLevel.Error, "Job '{Job}' has started {Occurrence:u}, but the store's clock says {Now:u}, so one of its readings was wrong. The job does not run until then, or until its record (the key that ends with ':job') is deleted")]
+    [LoggerMessage(
+        18,
+        LogLevel.Error,
+        "Job '{Job}' has started {Occurrence:u}, but the store's time is {Now:u}, so the store's clock is or was wrong. "
+        + "The job does not run until that occurrence, or until its record (the key with the suffix ':job') is deleted")]
     public static partial void JobIsAhead(this ILogger logger, LockName job, DateTimeOffset occurrence, DateTimeOffset now);
 
-    [LoggerMessage(19, LogLevel.Information, "The schedule of job '{Job}' was {Former}, and is {Schedule} on this server. It begins with its next occurrence")]
+    [LoggerMessage(
+        19, LogLevel.Information, "The schedule of job '{Job}' was {Former}, and is {Schedule} on this instance. It applies from its next occurrence")]
     public static partial void JobIsRescheduled(this ILogger logger, LockName job, string former, string? schedule);
 
     [LoggerMessage(
         20,
         LogLevel.Warning,
-        "Job '{Job}' is not complete for {Occurrence:u}, and this server drops that occurrence, because the schedule has changed. "
-        + "It may catch up later ones that both schedules have")]
+        "Job '{Job}' is not complete for {Occurrence:u}, and this instance drops that occurrence, because the schedule has changed. "
+        + "It might still run later missed occurrences that both schedules have")]
     public static partial void JobDrops(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
     [LoggerMessage(
         21,
         LogLevel.Warning,
-        "Job '{Job}' of {Application} is also scheduled by {OtherApplication}, so they take each other's runs. If they are different jobs, set "
-        + "JobSchedulerOptions.NamePrefix. If they are one job, give both the same JobSchedulerOptions.Application. After a renaming, this is expected once")]
+        "Job '{Job}' of {Application} is also scheduled by {OtherApplication}, so they compete for the same runs. If they are different jobs, set "
+        + "JobSchedulerOptions.NamePrefix. If they are one job, give both the same JobSchedulerOptions.Application. After a rename, this is expected once")]
     public static partial void JobHasTwoApplications(this ILogger logger, LockName job, string application, string otherApplication);
 
     [LoggerMessage(
         22,
         LogLevel.Warning,
-        "The schedule of job '{Job}' is {Schedule} on this server, and {OtherSchedule} on another. While both are up, each runs its own occurrences, and a "
-        + "run skips the earlier ones of the other that have not begun. If the other is unknown, its interrupted runs are skipped too. "
-        + "This is expected during the deployment of a changed schedule. Otherwise give all servers one schedule, or each job its own name")]
+        "The schedule of job '{Job}' is {Schedule} on this instance, and {OtherSchedule} on another. While both are up, each runs its own occurrences, "
+        + "and a run skips the other schedule's preceding occurrences that have not started. If the other schedule is unknown, its interrupted runs "
+        + "are skipped too. This is expected while a changed schedule is deployed. Otherwise, give all instances one schedule, or each job its own name")]
     public static partial void JobHasTwoSchedules(this ILogger logger, LockName job, string? schedule, string otherSchedule);
 
     [LoggerMessage(
         23,
         LogLevel.Warning,
-        "The run of job '{Job}' for {Occurrence:u} has lasted {Lasted}, and holds up the occurrences from {Next:u}. Lease.MaxHold cancels a run that hangs")]
+        "The run of job '{Job}' for {Occurrence:u} has lasted {Lasted}, and delays the occurrences from {Next:u}. "
+        + "To cancel a run that hangs, set Lease.MaxHold")]
     public static partial void JobHoldsUpSchedule(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan lasted, DateTimeOffset next);
 
-    [LoggerMessage(24, LogLevel.Warning, "The run of job '{Job}' for {Occurrence:u} goes on {Patience} after its cancellation. Let it observe its token")]
+    [LoggerMessage(
+        24,
+        LogLevel.Warning,
+        "The run of job '{Job}' for {Occurrence:u} is still running {Patience} after its cancellation. Make the job observe its cancellation token")]
     public static partial void JobIgnoresCancellation(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan patience);
 
     [LoggerMessage(
         25,
         LogLevel.Warning,
-        "The run of job '{Job}' for {Occurrence:u} has returned after its cancellation, so it counts as complete. "
+        "The run of job '{Job}' for {Occurrence:u} has returned after its cancellation, so it is recorded as complete. "
         + "If it stops early, it must throw, as ThrowIfCancellationRequested does")]
     public static partial void JobReturnedAfterCancellation(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
@@ -115,18 +127,18 @@ internal static partial class HostingLog
     [LoggerMessage(
         27,
         LogLevel.Warning,
-        "The expression of job '{Job}' looks like one for Quartz, and has the weekday '{Weekday}'. Here 1 is Monday, but in Quartz it is Sunday. "
+        "The expression of job '{Job}' appears to be in the Quartz format, and has the weekday '{Weekday}'. Here 1 is Monday, but in Quartz it is Sunday. "
         + "Write the weekday by its name, such as MON")]
     public static partial void JobMayHaveQuartzWeekday(this ILogger logger, LockName job, string weekday);
 
     [LoggerMessage(
         28,
         LogLevel.Warning,
-        "Job '{Job}' takes {Occurrence:u} for missed, which is the first occurrence of its changed schedule. "
-        + "If the change was rolled back at that time, a run that catches up is one too many")]
+        "Job '{Job}' treats {Occurrence:u} as missed, which is the first occurrence of its changed schedule. "
+        + "If the change was rolled back at that time, the job might run once more than intended")]
     public static partial void JobMayRunExtra(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
-    [LoggerMessage(29, LogLevel.Warning, "Job '{Job}' could not be created at the start. Its runs fail unless the cause has ended by then")]
+    [LoggerMessage(29, LogLevel.Warning, "Job '{Job}' could not be created at startup. Its runs fail until the cause is resolved")]
     public static partial void JobCannotBeCreatedYet(this ILogger logger, LockName job, Exception failure);
 
     [LoggerMessage(

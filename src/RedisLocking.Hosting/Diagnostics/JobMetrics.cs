@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The metrics of the cron jobs of an application.</summary>
+/// <summary>Records the metrics of an application's cron jobs.</summary>
 internal sealed class JobMetrics : IDisposable
 {
     private const string MeterName = "RedisLocking";
@@ -18,12 +18,13 @@ internal sealed class JobMetrics : IDisposable
             "redislocking.job.last_success",
             () => _lastSuccess.Select(job => new Measurement<long>(job.Value, new KeyValuePair<string, object?>("redislocking.job.name", job.Key.Value))),
             unit: "s",
-            description: "When a cron job last completed on any server, as Unix time. 0 if it never has.");
+            description: "The Unix time at which a cron job last completed on any instance, or 0 if it never has.");
     }
 
-    /// <summary>Sets the last success of a job. A record that the store has lost does not erase it.</summary>
-    public void Report(LockName job, DateTimeOffset? lastSuccess) => _lastSuccess[job] = lastSuccess?.ToUnixTimeSeconds() ?? _lastSuccess.GetValueOrDefault(job);
+    /// <summary>Sets the time of a job's last success. Null leaves a known time unchanged, because the store might have lost the record.</summary>
+    public void Report(LockName job, DateTimeOffset? lastSuccess) =>
+        _lastSuccess[job] = lastSuccess?.ToUnixTimeSeconds() ?? _lastSuccess.GetValueOrDefault(job);
 
-    // A meter of a factory ignores this.
+    // Disposing has no effect on a meter that a factory created.
     public void Dispose() => _meter.Dispose();
 }

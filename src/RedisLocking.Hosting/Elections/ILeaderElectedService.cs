@@ -1,21 +1,23 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A service that runs only on the leader. Add it with <c>services.AddLeaderElectedService&lt;T&gt;("billing")</c>. One
-/// instance serves all leaderships of the process.
+/// Defines a service that runs only on the leader. Register it with <c>services.AddLeaderElectedService&lt;T&gt;("billing")</c>. The same
+/// object is used each time that the process becomes the leader.
 /// </summary>
 public interface ILeaderElectedService
 {
-    /// <summary>Runs while this server leads.</summary>
+    /// <summary>Runs while this application instance is the leader.</summary>
     /// <param name="leadership">
-    /// The lease of the leadership. Send its <see cref="ILockLease.FencingToken"/> with each write: a paused server
-    /// learns late that it no longer leads, but the resource can refuse its writes. The leadership ends when this method
-    /// ends.
+    /// The leader's lease. Send its <see cref="ILockLease.FencingToken"/> with each write. A paused process detects too late that it's no longer
+    /// the leader, but the resource can reject its writes. The leadership is released when this method completes.
     /// </param>
-    /// <param name="cancellationToken">Cancelled when the leadership is lost or the application stops. Another server may already lead, so return soon.</param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is canceled when the leadership is lost or the application stops. Another instance might already be the
+    /// leader, so return promptly.
+    /// </param>
     /// <remarks>
-    /// If the method returns or throws before that, this server resigns and campaigns again after a pause. Another
-    /// candidate can lead in the meantime. This method is never called while an earlier call is still running.
+    /// If the method returns or throws before it's canceled, this instance resigns and campaigns again after a delay. Another
+    /// candidate can become the leader in the meantime. This method is never called while a previous call is still running.
     /// </remarks>
     Task ExecuteAsync(ILeadership leadership, CancellationToken cancellationToken);
 }

@@ -7,21 +7,21 @@ using RedisLocking.Retries;
 
 namespace RedisLocking.Elections;
 
-/// <summary>Campaigns as long as the application runs, and runs the service while this server leads.</summary>
-/// <param name="election">The candidate.</param>
+/// <summary>Campaigns for as long as the application runs, and runs the service while this instance is the leader.</summary>
+/// <param name="election">The election.</param>
 /// <param name="options">The options.</param>
 /// <param name="service">The service that runs on the leader.</param>
-/// <param name="status">Receives the current state.</param>
-/// <param name="application">The events of the application.</param>
+/// <param name="status">The object that receives the current state.</param>
+/// <param name="application">The application lifetime.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
 /// <remarks>
-/// <code>
-///   campaign ──────────► lead: the service runs
-///      ▲  │ cannot            │ ended, failed        │ lost                  │ the application stops
-///      │  ▼                   ▼                      ▼                       ▼
-///      └─ pause ◄──────── resign       its end is awaited, then campaign   its end is awaited, then resign
-/// </code>
+/// When the service returns, the lease is released, and the next step depends on the cause:
+/// <list type="bullet">
+/// <item>If the application is stopping, this class stops.</item>
+/// <item>If the leadership was lost, the next campaign starts immediately.</item>
+/// <item>If the service completed or failed, the next campaign starts after a delay. The same applies after a failed campaign.</item>
+/// </list>
 /// </remarks>
 internal sealed class LeaderElectedHost(
     FromProvider<IElection> election,
@@ -56,7 +56,7 @@ internal sealed class LeaderElectedHost(
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The application stops, and this server has already resigned.
+            // The application is stopping, and this instance has already resigned.
         }
         catch (ObjectDisposedException) when (election.IsContainerDisposed)
         {
@@ -115,11 +115,11 @@ internal sealed class LeaderElectedHost(
             }
         }
 
-        // The pause comes after the resignation, so that another candidate can lead in the meantime.
+        // The delay follows the resignation, so that another candidate can become the leader in the meantime.
         await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(false);
     }
 
-    [SuppressMessage("Design", "CA1031", Justification = "Exceptions of the service are logged and must not end the application.")]
+    [SuppressMessage("Design", "CA1031", Justification = "Exceptions of the service are logged and must not stop the application.")]
     private async Task<Exception?> RunServiceAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);

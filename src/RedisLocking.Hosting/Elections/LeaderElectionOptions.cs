@@ -2,13 +2,13 @@ using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking;
 
-/// <summary>Options for a candidate in an election.</summary>
+/// <summary>Provides options for a candidate in a leader election.</summary>
 public sealed class LeaderElectionOptions
 {
     private string _value = Environment.MachineName;
 
-    /// <summary>The value that every process can read while this application leads, for example its address.</summary>
-    /// <value>Up to 65,536 bytes of UTF-8. Default: the name of the machine.</value>
+    /// <summary>Gets or sets the value that every process can read while this instance is the leader, such as its address.</summary>
+    /// <value>Up to 65,536 bytes of UTF-8. The default is the machine name.</value>
     /// <exception cref="ArgumentException">The value is too long or contains an unpaired surrogate.</exception>
     public string Value
     {
@@ -16,18 +16,18 @@ public sealed class LeaderElectionOptions
         set => _value = LeaderValue.Validate(value);
     }
 
-    /// <summary>TTL, longest hold and owner label of a leadership.</summary>
-    /// <value>Default: null, which uses the provider's options.</value>
+    /// <summary>Gets or sets the options for the leader's lease, such as its TTL, maximum hold time and owner label.</summary>
+    /// <value>The default is null, which uses the provider's options.</value>
     public LeaseOptions? Lease { get; set; }
 
-    /// <summary>The provider of the election, if the application has several.</summary>
-    /// <value>The service key of an <see cref="ILockProvider"/>. Default: null, which uses the provider without a key.</value>
+    /// <summary>Gets or sets the service key of the provider to use, if the application has multiple providers.</summary>
+    /// <value>The service key of an <see cref="ILockProvider"/>. The default is null, which uses the provider without a key.</value>
     public object? ProviderKey { get; set; }
 
     /// <summary>
-    /// Whether the server campaigns only after <c>ApplicationStarted</c>. Turn it off if the start of the application waits for it, or
-    /// never ends.
+    /// Gets or sets whether this instance campaigns only after <c>ApplicationStarted</c>. Set it to false if application startup waits for the
+    /// election or never completes.
     /// </summary>
-    /// <value>Default: true.</value>
+    /// <value>The default is true.</value>
     public bool WaitsForApplicationStart { get; set; } = true;
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Elections;
 
-/// <summary>The current state of a candidate.</summary>
+/// <summary>Tracks the current state of a candidate.</summary>
 internal sealed class LeadershipStatus(LockName election) : ILeadershipStatus
 {
     private volatile Leading? _leading;
@@ -16,7 +16,7 @@ internal sealed class LeadershipStatus(LockName election) : ILeadershipStatus
 
     public Exception? LastFailure => _failure;
 
-    // A lost lease cancels its token before its callbacks run, so this is already false in them.
+    // A cancellation token reports the cancellation before its callbacks run, so this property is already null in the callbacks for a loss.
     private Leading? Now => _leading is { Lease.Lost.IsCancellationRequested: false } leading ? leading : null;
 
     public void StartLeading(ILeadership lease, DateTimeOffset since)

@@ -4,22 +4,22 @@ using RedisLocking.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds a health check that is healthy on the leader.</summary>
+/// <summary>Provides an extension method that adds a health check that is healthy only on the leader.</summary>
 public static class LeadershipHealthChecksBuilderExtensions
 {
-    /// <summary>The tag of these checks: <c>leader</c>.</summary>
+    /// <summary>The tag of the leadership health checks, which is <c>leader</c>.</summary>
     public const string Tag = "leader";
 
     /// <summary>
-    /// Adds a check with the tag <c>leader</c>. It is healthy while this server leads an election that
-    /// <c>AddLeaderElectedService</c> has added. To send requests only to the leader, map the checks with this tag to
-    /// their own address, and let a load balancer use that address. The check sends nothing to the store.
+    /// Adds a health check with the tag <c>leader</c>. It's healthy while this application instance is the leader of an election that
+    /// <c>AddLeaderElectedService</c> added. To route requests only to the leader, map the checks with this tag to a separate endpoint, and
+    /// configure the load balancer to probe it. The check sends no commands to the store.
     /// </summary>
-    /// <param name="builder">The health checks to add to.</param>
+    /// <param name="builder">The health checks builder.</param>
     /// <param name="election">The name of the election.</param>
     /// <param name="followerStatus">
-    /// The status on a server that does not lead. Default: <see cref="HealthStatus.Unhealthy"/>, so that a load balancer
-    /// skips the server. Exclude the checks with this tag from the address that shows whether the server is alive.
+    /// The status on an instance that isn't the leader. The default is <see cref="HealthStatus.Unhealthy"/>, so that a load balancer
+    /// skips the instance. Exclude the checks with this tag from your liveness endpoint.
     /// </param>
     public static IHealthChecksBuilder AddLeadership(this IHealthChecksBuilder builder, LockName election, HealthStatus? followerStatus = null)
     {

@@ -4,10 +4,10 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Logs a changed schedule, and other applications and schedules that use the name of a job.</summary>
+/// <summary>Logs schedule changes, and conflicts with other applications or schedules that use the same job name.</summary>
 internal sealed class ClaimReporter(LockName job, JobScheduler own, TimeProvider time, ILogger logger)
 {
-    /// <summary>A server sees a clash in each round, which can be every second.</summary>
+    /// <summary>The minimum interval between warnings about a conflict. A conflict is detected in each round, which can be every second.</summary>
     private static readonly TimeSpan Repetition = TimeSpan.FromHours(1);
 
     private long? _applicationReported;

@@ -1,15 +1,18 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// Finds the moments at which a time zone changes its clocks. It asks the zone only for the offset of a moment. What .NET says about
-/// invalid, ambiguous and daylight times is wrong where tzdata has a negative daylight saving, as in Ireland and Morocco.
+/// Finds the transitions at which a time zone changes its UTC offset. This class relies only on <c>GetUtcOffset</c>, because .NET reports
+/// invalid, ambiguous and daylight times incorrectly where tzdata has negative daylight saving time, as in Ireland and Morocco.
 /// </summary>
 internal static class ClockChanges
 {
-    /// <summary>No zone changes its clocks twice in this time, or by more than this.</summary>
+    /// <summary>The search step. No time zone changes its offset twice within this time, or by more than this amount.</summary>
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    /// <summary>The first change after <paramref name="from"/> and not after <paramref name="to"/>, both in whole seconds. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the first transition after <paramref name="from"/> and no later than <paramref name="to"/>, or null if there is none. Both times
+    /// must be whole seconds.
+    /// </summary>
     public static DateTimeOffset? FindChange(this TimeZoneInfo zone, DateTimeOffset from, DateTimeOffset to)
     {
         var offset = zone.GetUtcOffset(from);
@@ -23,7 +26,7 @@ internal static class ClockChanges
         return null;
     }
 
-    /// <summary>The earlier moment at which the clocks showed the same time, because they have gone back since. Null if there is none.</summary>
+    /// <summary>If the local time is repeated because the clocks were set back, returns its first instance. Otherwise, returns null.</summary>
     public static DateTimeOffset? FindFirstPass(this TimeZoneInfo zone, DateTimeOffset time)
     {
         var former = zone.GetUtcOffset(time - Day);

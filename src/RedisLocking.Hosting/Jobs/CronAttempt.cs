@@ -4,22 +4,22 @@ using RedisLocking.Lifetimes;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Runs the application's work for one call of a cron job, and warns if it is late, hangs or ignores its cancellation.</summary>
+/// <summary>Runs the application's code for a cron job, and logs a warning if it starts late, hangs or ignores its cancellation.</summary>
 /// <param name="job">The job.</param>
-/// <param name="storeNow">The store's clock when this object was created.</param>
+/// <param name="storeNow">The store's time when this object was created.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProvider time, ILogger logger)
 {
-    /// <summary>How long work may go on after its lease is lost, before the schedule goes on without it.</summary>
+    /// <summary>How long the work can continue after its lease is lost, before the schedule proceeds without it.</summary>
     private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a run is checked for holding up the schedule. A shorter run that does so shows in the warnings about skips.</summary>
+    /// <summary>How often a run is checked for delaying the schedule. If a shorter run causes skips, the warnings about those skips reveal it.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly long _created = time.GetTimestamp();
 
-    /// <summary>The exception of the work, which is logged already.</summary>
+    /// <summary>Gets the exception that the work threw, which has already been logged.</summary>
     public Exception? Failure { get; private set; }
 
     private DateTimeOffset Now => storeNow + time.GetElapsedTime(_created);
@@ -38,7 +38,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
             Failure = failure;
             logger.JobFailed(failure, job.Name, run.Occurrence, run.Attempt, job.Options.MaxAttempts);
 
-            // The delay passes under the lease, because the waiting servers would otherwise use up all attempts at once.
+            // Wait while still holding the lease, because the waiting instances would otherwise use up all attempts immediately.
             if (run.Attempt < job.Options.MaxAttempts)
                 await Task.Delay(job.Options.RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
@@ -50,11 +50,12 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
 
     private static TimeSpan Rounded(TimeSpan span) => TimeSpan.FromSeconds((long)span.TotalSeconds);
 
-    // Work that hangs and ignores its token must not stop the schedule for good.
+    // Work that hangs and ignores its cancellation token must not block the schedule permanently.
     private async Task WorkAsync(JobRun run, CancellationToken cancellationToken)
     {
         using var hanging = WatchForHang(run.Occurrence);
-        using var ignoring = new StopReminder(() => logger.JobIgnoresCancellation(job.Name, run.Occurrence, StopReminder.Patience), time, cancellationToken);
+        using var ignoring = new StopReminder(
+            () => logger.JobIgnoresCancellation(job.Name, run.Occurrence, StopReminder.Patience), time, cancellationToken);
         var running = Task.Run(() => job.Work.RunAsync(run, cancellationToken), CancellationToken.None);
         await running.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await running.WaitAsync(TimeToStop, time, CancellationToken.None)
@@ -64,7 +65,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
         await running.ConfigureAwait(false);
     }
 
-    /// <summary>Warns when the run lasts beyond the next occurrence, and again each time that it has lasted twice as long.</summary>
+    /// <summary>Logs a warning when the run lasts beyond the next occurrence, and again each time that its duration has doubled.</summary>
     private ITimer WatchForHang(DateTimeOffset occurrence)
     {
         var began = Now;

@@ -9,17 +9,17 @@ using RedisLocking.Retries;
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// Runs a cron job as long as the application runs. Each round reads the record, and then sleeps or calls the job. All servers call it
-/// for each occurrence: one runs it, and the others wait for its mutex, ready to take over.
+/// Runs a cron job for as long as the application runs. Each round reads the job record, and then either sleeps or tries to run an occurrence.
+/// All instances try to run each occurrence. One of them acquires the mutex, and the others wait for it, ready to take over.
 /// </summary>
 internal sealed class CronJobHost(
     CronJob job, FromProvider<IDistributedJob> shared, JobMetrics metrics, IHostApplicationLifetime? application, TimeProvider time, ILogger logger)
     : ApplicationService(application, job.Options.WaitsForApplicationStart, time)
 {
-    /// <summary>The store's clock can be set, and a machine can be suspended, so a long sleep could end late.</summary>
+    /// <summary>The maximum sleep. A longer one could wake up late if the store's clock is adjusted or the machine is suspended.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a missing store may delay the stop. It is real time, because an injected clock may stand still.</summary>
+    /// <summary>How long an unavailable store can delay shutdown. This is real time, because an injected clock might be frozen.</summary>
     private static readonly TimeSpan TimeToRecord = TimeSpan.FromSeconds(1);
 
     private readonly ScheduleClaim _claim = new(job.Scheduler, job.Schedule);
@@ -58,7 +58,10 @@ internal sealed class CronJobHost(
         await RecordLastAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Another schedule may have come and gone since the last round. If this fails, the next server warns of what it does not catch up.</summary>
+    /// <summary>
+    /// Writes this instance's schedule to the record at shutdown, because another schedule might have replaced it since the last round. If this
+    /// fails, the next instance logs a warning about the missed occurrences that it doesn't run.
+    /// </summary>
     private async Task RecordLastAsync()
     {
         if (_claim.Since is not { } since)
@@ -67,8 +70,8 @@ internal sealed class CronJobHost(
         await shared.Value.RecordSchedulerAsync(since, patience.Token).ConfigureAwait(false);
     }
 
-    /// <returns>The pause before the next round.</returns>
-    [SuppressMessage("Design", "CA1031", Justification = "A failure is logged, and must end neither the application nor the schedule.")]
+    /// <summary>Runs one round, and returns the delay before the next one.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "A failure is logged, and must stop neither the application nor the schedule.")]
     private async Task<TimeSpan> RunRoundAsync(CancellationToken stoppingToken)
     {
         try
@@ -93,7 +96,7 @@ internal sealed class CronJobHost(
         }
         catch (Exception failure)
         {
-            // Without a series, no alert would tell of a job that never reaches its store.
+            // Create the metric series, so that an alert can detect a job that never reaches its store.
             metrics.Report(job.Name, lastSuccess: null);
             var pause = _backoff.Next();
             logger.JobCannotRun(job.Name, failure.Message, pause);
@@ -137,9 +140,12 @@ internal sealed class CronJobHost(
     private TimeSpan Sleep(DateTimeOffset occurrence, TimeSpan left)
     {
         if (occurrence != _announced)
-            logger.JobIsDue(job.Name, _announced = occurrence);
+        {
+            _announced = occurrence;
+            logger.JobIsDue(job.Name, occurrence);
+        }
 
-        // Rounded up, because a timer would not wait for a fraction of a millisecond.
+        // Round up, because a timer doesn't wait for a fraction of a millisecond.
         return left < LongestSleep ? TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)) : LongestSleep;
     }
 }

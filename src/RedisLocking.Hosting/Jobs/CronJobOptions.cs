@@ -1,40 +1,52 @@
 namespace RedisLocking.Jobs;
 
-/// <summary>Options for a cron job. They should be the same on all servers.</summary>
+/// <summary>Provides options for a cron job. They should be the same on all application instances.</summary>
 public sealed class CronJobOptions
 {
-    /// <summary>The time zone of the expression.</summary>
-    /// <value>An IANA or Windows name, such as <c>Europe/Berlin</c>. Default: <c>UTC</c>.</value>
+    /// <summary>Gets or sets the time zone of the cron expression.</summary>
+    /// <value>An IANA or Windows name, such as <c>Europe/Berlin</c>. The default is <c>UTC</c>.</value>
     public string TimeZone { get; set; } = "UTC";
 
-    /// <summary>The rule for occurrences that could not start on time.</summary>
-    /// <value>Default: <see cref="MissedRuns.RunLatest"/>.</value>
+    /// <summary>Gets or sets how occurrences that couldn't start on time are handled.</summary>
+    /// <value>The default is <see cref="MissedRuns.RunLatest"/>.</value>
     public MissedRuns MissedRuns { get; set; }
 
     /// <inheritdoc cref="JobOptions.MaxAttempts"/>
     public int MaxAttempts { get; set; } = JobOptions.DefaultMaxAttempts;
 
-    /// <summary>How long all servers wait after an attempt has thrown.</summary>
-    /// <value>0 to 24 h. Default: 10 s.</value>
+    /// <summary>Gets or sets how long all instances wait before they retry an attempt that threw an exception.</summary>
+    /// <value>From zero to 24 hours. The default is 10 s.</value>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc cref="JobOptions.Lease"/>
     public LeaseOptions? Lease { get; set; }
 
-    /// <summary>The provider of the job, if the application has several.</summary>
-    /// <value>The service key of an <see cref="ILockProvider"/>. Default: null, which uses the provider without a key.</value>
+    /// <summary>Gets or sets the service key of the provider to use, if the application has multiple providers.</summary>
+    /// <value>The service key of an <see cref="ILockProvider"/>. The default is null, which uses the provider without a key.</value>
     public object? ProviderKey { get; set; }
 
-    /// <summary>Whether the job runs only after <c>ApplicationStarted</c>. Turn it off if the start of the application waits for it, or never ends.</summary>
-    /// <value>Default: true.</value>
+    /// <summary>
+    /// Gets or sets whether the job runs only after <c>ApplicationStarted</c>. Set it to false if application startup waits for the job or never
+    /// completes.
+    /// </summary>
+    /// <value>The default is true.</value>
     public bool WaitsForApplicationStart { get; set; } = true;
 
-    /// <summary>A least hold can keep the mutex until later occurrences are due, so the server then chooses its occurrence again every few seconds.</summary>
+    /// <summary>
+    /// Gets how long to wait for the job's mutex. <see cref="LeaseOptions.MinHold"/> can keep the mutex held until later occurrences are due, so
+    /// in that case, the instance selects its occurrence again every few seconds.
+    /// </summary>
     internal TimeSpan Wait => Lease?.MinHold > TimeSpan.Zero ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan;
 
-    internal string? FindMistake() =>
-        !Enum.IsDefined(MissedRuns) ? $"{nameof(MissedRuns)} must be RunLatest, RunAll or Skip."
-        : MaxAttempts < 1 ? $"{nameof(MaxAttempts)} must be 1 or more."
-        : RetryDelay < TimeSpan.Zero || RetryDelay > TimeSpan.FromHours(24) ? $"{nameof(RetryDelay)} must be between 0 and 24 h."
-        : null;
+    /// <summary>Returns the error message for the first invalid option, or null if all options are valid.</summary>
+    internal string? FindMistake()
+    {
+        if (!Enum.IsDefined(MissedRuns))
+            return $"{nameof(MissedRuns)} must be RunLatest, RunAll or Skip.";
+        if (MaxAttempts < 1)
+            return $"{nameof(MaxAttempts)} must be 1 or more.";
+        if (RetryDelay < TimeSpan.Zero || RetryDelay > TimeSpan.FromHours(24))
+            return $"{nameof(RetryDelay)} must be between 0 and 24 h.";
+        return null;
+    }
 }

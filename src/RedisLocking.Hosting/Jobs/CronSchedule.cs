@@ -3,10 +3,11 @@ using Cronos;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>The occurrences of a cron expression in a time zone.</summary>
+/// <summary>Calculates the occurrences of a cron expression in a time zone.</summary>
 internal sealed class CronSchedule
 {
-    private const string Form = "Write five fields (minute hour day month weekday) such as '0 2 * * *', six with the seconds first, or a name such as '@daily'.";
+    private const string Form =
+        "Write five fields (minute hour day month weekday) such as '0 2 * * *', six with the seconds first, or a name such as '@daily'.";
 
     private const string AwsAdvice = "If the expression is from AWS, remove cron( ) and the last field, which is the year.";
 
@@ -28,12 +29,12 @@ internal sealed class CronSchedule
         Text = written.Length <= JobScheduler.MaxLength ? written : $"{_expression} ({zone.Trim()})";
     }
 
-    /// <summary>The expression and the zone, as the record of a job keeps them.</summary>
+    /// <summary>Gets the expression and the time zone, in the form in which the job record stores them.</summary>
     public string Text { get; }
 
     /// <summary>
-    /// The weekday of an expression that looks like one for Quartz, if it has a number. Quartz counts from Sunday as 1, and cron from
-    /// Monday.
+    /// Gets the weekday field if the expression appears to be in the Quartz format and the field contains a number, or else null. In Quartz,
+    /// 1 is Sunday, but in cron, it's Monday.
     /// </summary>
     public string? NumberedWeekday =>
         _fields is [_, _, _, "?", _, var weekday] && weekday.Split(',').Any(static item => item.Split('#', '/')[0].Any(char.IsDigit)) ? weekday : null;
@@ -41,10 +42,11 @@ internal sealed class CronSchedule
     /// <summary>Gets the equivalent five-field expression if this one is in the AWS format, or null if it isn't.</summary>
     public string? AwsEquivalent => IsAwsFormat(_fields) ? string.Join(' ', _fields[..5]).Replace('?', '*') : null;
 
-    /// <exception cref="FormatException">The expression or the zone is wrong. The message gives the reason and the allowed form.</exception>
+    /// <summary>Parses a cron expression and the name of a time zone.</summary>
+    /// <exception cref="FormatException">The expression or the time zone is invalid. The message includes the reason and the allowed format.</exception>
     public static CronSchedule Parse(string? expression, string? timeZone) => new(expression ?? "", timeZone ?? "");
 
-    /// <summary>Reads a <see cref="Text"/>. Returns null if it has another form, or a zone that is unknown here.</summary>
+    /// <summary>Parses a <see cref="Text"/> value. Returns null if it has a different format, or a time zone that this machine doesn't have.</summary>
     public static CronSchedule? TryRead(string text)
     {
         try
@@ -57,31 +59,33 @@ internal sealed class CronSchedule
         }
     }
 
-    /// <summary>Whether the <see cref="Text"/> of another schedule means this one, however it is spelled.</summary>
-    public bool IsSameAs(string text) => text == Text || (TryRead(text) is { } other && other._expression == _expression && other._zone.HasSameRules(_zone));
+    /// <summary>Determines whether the <see cref="Text"/> of another schedule is equivalent to this schedule, even if it's written differently.</summary>
+    public bool IsSameAs(string text) =>
+        text == Text || (TryRead(text) is { } other && other._expression == _expression && other._zone.HasSameRules(_zone));
 
     public bool Has(DateTimeOffset time) => After(time.AddSeconds(-1)) == time;
 
-    /// <summary>The earlier moment at which the clocks of the zone showed the same time. Null if there is none.</summary>
+    /// <inheritdoc cref="ClockChanges.FindFirstPass"/>
     public DateTimeOffset? FindFirstPass(DateTimeOffset time) => _zone.FindFirstPass(time);
 
-    /// <summary>The occurrences after <paramref name="from"/> and not after <paramref name="to"/>.</summary>
+    /// <summary>Returns the occurrences after <paramref name="from"/> and no later than <paramref name="to"/>.</summary>
     public IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to)
     {
         for (var time = After(from); time <= to; time = After(time))
             yield return time;
     }
 
-    /// <summary>The first occurrence after this time.</summary>
+    /// <summary>Returns the first occurrence after the specified time.</summary>
     /// <remarks>
-    /// A time that the clocks skip is due when they jump. A time that they repeat is due once, unless the expression is an interval.
-    /// Cronos gets only the time on the wall, because with some zones it answers with a time that is not later than the one it got.
+    /// A local time that is skipped by a transition is due at the transition. A repeated local time is due once, unless the expression is an interval.
+    /// Cronos receives only wall-clock times, because for some time zones, it returns an occurrence that isn't later than its input.
     /// </remarks>
     public DateTimeOffset After(DateTimeOffset time)
     {
-        // No occurrence lies between the time and "passed", and the offset holds at "known".
+        // There is no occurrence between "time" and "passed", and "offset" is the UTC offset at "known".
         var passed = Seconds.Floor(time);
-        var (known, offset) = (passed, _zone.GetUtcOffset(passed));
+        var known = passed;
+        var offset = _zone.GetUtcOffset(passed);
         while (NextOnWall(passed, offset) is { } candidate)
         {
             if (_zone.FindChange(known, candidate) is { } change)
@@ -89,7 +93,9 @@ internal sealed class CronSchedule
                 var jump = _zone.GetUtcOffset(change) - offset;
                 if (candidate < change + jump)
                     return change;
-                (passed, known, offset) = (change.AddSeconds(-1), change, offset + jump);
+                passed = change.AddSeconds(-1);
+                known = change;
+                offset += jump;
             }
             else if (_isInterval || _zone.FindFirstPass(candidate) is null)
             {
@@ -97,23 +103,28 @@ internal sealed class CronSchedule
             }
             else
             {
-                passed = known = candidate;
+                passed = candidate;
+                known = candidate;
             }
         }
 
         return DateTimeOffset.MaxValue;
     }
 
-    /// <summary>The last occurrence that is not after this time.</summary>
+    /// <summary>Returns the last occurrence that is no later than the specified time.</summary>
     public DateTimeOffset AtOrBefore(DateTimeOffset time)
     {
-        var (end, window) = (Seconds.Floor(time), TimeSpan.FromSeconds(1));
+        var end = Seconds.Floor(time);
+        var window = TimeSpan.FromSeconds(1);
         while (After(end - window) > end)
             window *= 2;
         return Seconds.FindFirst(end - window, end, second => After(second) > end);
     }
 
-    /// <summary>The next time that matches if the offset stays. Null if there is none. Every loop here ends because that time is later.</summary>
+    /// <summary>
+    /// Returns the next matching time, assuming that the UTC offset doesn't change, or null if there is none. The result is always later than the
+    /// input, which guarantees that the loops in this class terminate.
+    /// </summary>
     private DateTimeOffset? NextOnWall(DateTimeOffset time, TimeSpan offset)
     {
         var wall = time.UtcDateTime + offset;
@@ -134,13 +145,17 @@ internal sealed class CronSchedule
         try
         {
             var expression = CronExpression.Parse(string.Join(' ', fields), fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
-            return expression.GetNextOccurrence(DateTime.UnixEpoch) is null ? throw new FormatException($"The cron expression '{text}' names a day that does not exist.") : expression;
+            if (expression.GetNextOccurrence(DateTime.UnixEpoch) is null)
+                throw new FormatException($"The cron expression '{text}' specifies a day that does not exist.");
+            return expression;
         }
-        catch (Exception mistake) when (mistake is CronFormatException or MissingSeedException)
+        catch (Exception error) when (error is CronFormatException or MissingSeedException)
         {
-            var reason = mistake is MissingSeedException ? "H is not supported" : mistake.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal).TrimEnd('.');
+            var reason = error is MissingSeedException
+                ? "H is not supported"
+                : error.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal).TrimEnd('.');
             var advice = IsAwsFormat(fields) ? $"{Form} {AwsAdvice}" : Form;
-            throw new FormatException($"The cron expression '{text}' is wrong ({reason}). {advice}", mistake);
+            throw new FormatException($"The cron expression '{text}' is invalid ({reason}). {advice}", error);
         }
     }
 
@@ -149,5 +164,7 @@ internal sealed class CronSchedule
 
     private static TimeZoneInfo FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name.Trim(), out var zone)
         ? zone
-        : throw new FormatException($"The time zone '{name}' is unknown here. Use an IANA name such as 'Europe/Berlin'. A small container image may need the package tzdata.");
+        : throw new FormatException(
+            $"The time zone '{name}' is unknown on this machine. Use an IANA name such as 'Europe/Berlin'. "
+            + "A small container image may need the package tzdata.");
 }

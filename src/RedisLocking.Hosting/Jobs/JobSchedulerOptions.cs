@@ -1,19 +1,21 @@
 namespace RedisLocking.Jobs;
 
-/// <summary>Options for all cron jobs of an application. Set them with <c>services.Configure&lt;JobSchedulerOptions&gt;</c>.</summary>
+/// <summary>Provides options for all cron jobs of an application. Set them with <c>services.Configure&lt;JobSchedulerOptions&gt;</c>.</summary>
 public sealed class JobSchedulerOptions
 {
     /// <summary>
-    /// Stands before the name of each cron job, and so keeps the jobs apart from those of other applications on the same store. A changed
-    /// prefix makes new jobs, which know nothing of the runs under the former names.
+    /// Gets or sets a prefix for the name of each cron job, which separates these jobs from other applications' jobs in the same store. Changing
+    /// the prefix creates new jobs, which have no record of the runs under the previous names.
     /// </summary>
-    /// <value>A text that can begin a lock name, such as <c>billing:</c>. Default: null, which adds nothing.</value>
+    /// <value>A string that is valid at the start of a lock name, such as <c>billing:</c>. The default is null, which adds no prefix.</value>
     public string? NamePrefix { get; set; }
 
     /// <summary>
-    /// The name of the application in the records of its jobs. A job logs a warning if it finds another name there. Give applications that
-    /// share their jobs on purpose the same one.
+    /// Gets or sets the application name that is stored in the job records. A job logs a warning if its record has a different name. If multiple
+    /// applications intentionally share their jobs, give them the same name.
     /// </summary>
-    /// <value>1 to 1,024 characters without control characters. Default: null, which uses the host's application name and environment.</value>
+    /// <value>
+    /// From 1 to 1,024 characters, without control characters. The default is null, which uses the host's application name and environment.
+    /// </value>
     public string? Application { get; set; }
 }

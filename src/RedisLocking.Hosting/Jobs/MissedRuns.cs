@@ -1,17 +1,17 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// The rule for occurrences that could not start on time: no server ran, the store was away, or the run before had not ended. A run
-/// that was interrupted starts again under every rule, however late.
+/// Specifies how to handle occurrences that couldn't start on time, because no instance was running, the store was unavailable, or the previous
+/// run hadn't completed. An interrupted run is always restarted, regardless of how late it is.
 /// </summary>
 public enum MissedRuns
 {
-    /// <summary>The latest of them runs as soon as it can. The others are skipped.</summary>
+    /// <summary>The latest missed occurrence runs as soon as possible. The others are skipped.</summary>
     RunLatest,
 
-    /// <summary>All of them run, in their order.</summary>
+    /// <summary>All missed occurrences run, in order.</summary>
     RunAll,
 
-    /// <summary>An occurrence is skipped if it is more than a minute late, or was due before the last success.</summary>
+    /// <summary>An occurrence is skipped if it's more than a minute late, or if it became due before the last successful run completed.</summary>
     Skip,
 }

@@ -5,8 +5,8 @@ namespace RedisLocking.Jobs;
 /// <summary>Creates the application's job in a new scope for each use.</summary>
 internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider, ICronJob> create)
 {
-    /// <summary>Creates the job without running it, so that a missing service stops the start and not the night's run.</summary>
-    /// <returns>The failure of the application's own code, if any. That may need a migration or a server that is not there yet.</returns>
+    /// <summary>Creates the job without running it, so that an unregistered dependency causes a failure at startup instead of at the first run.</summary>
+    /// <returns>The exception from the application's own code, if any. That code might need a migration or a server that isn't available yet.</returns>
     public async Task<Exception?> CheckAsync()
     {
         try
@@ -22,9 +22,10 @@ internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider
 
     public Task RunAsync(JobRun run, CancellationToken cancellationToken) => UseAsync(job => job.RunAsync(run, cancellationToken));
 
-    // The container has no type of its own for a missing service, a cycle or a wrong lifetime.
+    // The container has no dedicated exception type for a missing service, a circular dependency or an invalid lifetime.
     private static bool IsOfContainer(Exception failure) =>
-        failure is InvalidOperationException && failure.Source?.StartsWith("Microsoft.Extensions.DependencyInjection", StringComparison.Ordinal) is not false;
+        failure is InvalidOperationException
+        && failure.Source?.StartsWith("Microsoft.Extensions.DependencyInjection", StringComparison.Ordinal) is not false;
 
     private async Task UseAsync(Func<ICronJob, Task> use)
     {

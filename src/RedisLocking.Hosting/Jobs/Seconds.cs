@@ -1,21 +1,25 @@
 namespace RedisLocking.Jobs;
 
-/// <summary>Calculates with times in whole seconds.</summary>
+/// <summary>Provides calculations on times with a precision of one second.</summary>
 internal static class Seconds
 {
     public static DateTimeOffset Floor(DateTimeOffset time) => DateTimeOffset.FromUnixTimeSeconds(time.ToUnixTimeSeconds());
 
     /// <summary>
-    /// The first second at which a condition holds that is false at <paramref name="before"/> and true from some time up to
-    /// <paramref name="after"/>.
+    /// Returns the first second at which the condition is true, using a binary search. The condition must be false at <paramref name="before"/>,
+    /// and must stay true from some point until <paramref name="after"/>.
     /// </summary>
     public static DateTimeOffset FindFirst(DateTimeOffset before, DateTimeOffset after, Func<DateTimeOffset, bool> holds)
     {
-        var (low, high) = (before.ToUnixTimeSeconds(), after.ToUnixTimeSeconds());
+        var low = before.ToUnixTimeSeconds();
+        var high = after.ToUnixTimeSeconds();
         while (high - low > 1)
         {
             var middle = low + ((high - low) / 2);
-            (low, high) = holds(DateTimeOffset.FromUnixTimeSeconds(middle)) ? (low, middle) : (middle, high);
+            if (holds(DateTimeOffset.FromUnixTimeSeconds(middle)))
+                high = middle;
+            else
+                low = middle;
         }
 
         return DateTimeOffset.FromUnixTimeSeconds(high);

@@ -3,15 +3,15 @@ using Microsoft.Extensions.Hosting;
 namespace RedisLocking.Lifetimes;
 
 /// <summary>
-/// A background service that runs from <c>ApplicationStarted</c> to <c>ApplicationStopping</c>. A plain one knows only its turn among the
-/// hosted services: it would start before a migration that is registered later, and stop after the web server has waited for its requests.
+/// Provides a base class for background services that run from <c>ApplicationStarted</c> to <c>ApplicationStopping</c>. An ordinary background
+/// service would start before a database migration that is registered later, and stop only after the web server has drained its requests.
 /// </summary>
-/// <param name="application">The events of the application. Null if the service runs without a host.</param>
+/// <param name="application">The application lifetime, or null if the service runs without a host.</param>
 /// <param name="waitsForStart">Whether to wait for <c>ApplicationStarted</c>.</param>
 /// <param name="time">The clock.</param>
 internal abstract class ApplicationService(IHostApplicationLifetime? application, bool waitsForStart, TimeProvider time) : BackgroundService
 {
-    /// <summary>After this time the start may be waiting for this very service, or may never end.</summary>
+    /// <summary>The time after which a warning is logged, because startup might be waiting for this service or might never complete.</summary>
     private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,7 +41,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         base.Dispose();
     }
 
-    /// <summary>Throws if a mistake must stop the start of the application.</summary>
+    /// <summary>Validates the configuration, and throws if the application must fail to start.</summary>
     protected abstract Task CheckAsync();
 
     protected abstract Task RunAsync(CancellationToken stoppingToken);
@@ -52,7 +52,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
 
-        // Asynchronously, because the cleanup of the application's work must not hold up the other listeners of the event.
+        // Cancel asynchronously, so that the cleanup of the application's work doesn't delay the event's other callbacks.
         var listening = (application?.ApplicationStopping ?? default).UnsafeRegister(_ => _ = stopping.CancelAsync(), state: null);
         await using (listening.ConfigureAwait(false))
         {
@@ -65,7 +65,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
             }
             catch (ObjectDisposedException) when (application is { ApplicationStarted.IsCancellationRequested: false })
             {
-                // The start has failed, and the host disposes the provider without stopping its services.
+                // Startup failed, and the host disposed the provider without stopping its services.
             }
         }
     }

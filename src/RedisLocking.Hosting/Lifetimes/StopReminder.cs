@@ -1,9 +1,9 @@
 namespace RedisLocking.Lifetimes;
 
-/// <summary>Warns of work that goes on after its cancellation. Dispose it when the work ends.</summary>
+/// <summary>Warns about work that continues after its cancellation. Dispose this object when the work completes.</summary>
 internal sealed class StopReminder : IDisposable
 {
-    /// <summary>Time enough to clean up, and less than the 10 s that Docker gives a container before it kills it.</summary>
+    /// <summary>The time that the work gets to clean up. It's less than the 10 s after which Docker kills a stopping container.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly ITimer _timer;

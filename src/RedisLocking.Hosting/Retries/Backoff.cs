@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking.Retries;
 
 /// <summary>
-/// The pause after a failure. The first failure leads to a pause of 1 second, and each further failure doubles it, up
-/// to 30 seconds. The actual pause is a random value between half of it and all of it, so that servers which failed
-/// together do not all return at once. After a leadership of at least 30 seconds, the pause is 1 second again.
+/// Calculates an exponential backoff. The maximum delay is 1 second after the first failure, and doubles with each further failure, up
+/// to 30 seconds. The actual delay is a random value between 50% and 100% of the maximum, so that instances that failed
+/// together don't retry at the same time. A leadership that lasts at least 30 seconds resets the backoff.
 /// </summary>
 internal sealed class Backoff
 {

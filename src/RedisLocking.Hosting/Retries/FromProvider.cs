@@ -2,7 +2,7 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Retries;
 
-/// <summary>A job or an election of a provider that may not exist yet, because the application's own client cannot connect.</summary>
+/// <summary>Creates a job or an election on first use. Its provider can't be created while the application's own Redis client fails to connect.</summary>
 internal sealed class FromProvider<T>(IServiceProvider services, object? key, LockName name, Func<T> create)
     where T : class
 {
@@ -32,9 +32,9 @@ internal sealed class FromProvider<T>(IServiceProvider services, object? key, Lo
         }
     }
 
-    /// <summary>Throws what the application's factory throws. The next call tries again.</summary>
+    /// <summary>Gets the job or election. If the application's connection factory throws, so does this property, and the next read tries again.</summary>
     public T Value => _value ??= create();
 
-    /// <summary>Lets a missing provider or a wrong option stop the start, but not a missing Redis.</summary>
+    /// <summary>Throws at startup if the provider isn't registered or an option is invalid, but not if Redis is unavailable.</summary>
     public void Check() => ProviderCreation.IfReady(services, () => _ = Value, key);
 }
