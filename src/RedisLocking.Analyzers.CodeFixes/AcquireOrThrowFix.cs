@@ -10,7 +10,7 @@ using Microsoft.CodeAnalysis.Simplification;
 
 namespace RedisLocking.Analyzers.CodeFixes;
 
-/// <summary>RL0004: calls <c>AcquireAsync</c>, which throws instead of returning null.</summary>
+/// <summary>Fixes RL0004 by calling <c>AcquireAsync</c>, which throws instead of returning null.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 internal sealed class AcquireOrThrowFix : CodeFixProvider
 {
@@ -24,8 +24,10 @@ internal sealed class AcquireOrThrowFix : CodeFixProvider
     {
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
         var model = await context.Document.GetSemanticModelAsync(context.CancellationToken).ConfigureAwait(false);
-        if (root?.FindNode(context.Span, getInnermostNodeForTie: true) is not InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax member } call
-            || model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation operation)
+        var node = root?.FindNode(context.Span, getInnermostNodeForTie: true);
+        if (root is null || node is not InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax member } call)
+            return;
+        if (model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation operation)
             return;
 
         var waits = operation.TargetMethod.Parameters.Any(parameter => parameter.Name == "wait");

@@ -9,7 +9,7 @@ using Microsoft.CodeAnalysis.Formatting;
 
 namespace RedisLocking.Analyzers.CodeFixes;
 
-/// <summary>RL0003: writes <c>await using var lease = …</c> for a lease that is discarded or stays in a local variable.</summary>
+/// <summary>Fixes RL0003 by declaring the lease with <c>await using</c>, if it's discarded or only stored in a local variable.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 internal sealed class DisposeLeaseFix : CodeFixProvider
 {
@@ -32,7 +32,7 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
             context.Diagnostics);
     }
 
-    // A using declaration must be in a block, and a lease can only be disposed after it was awaited.
+    // A using declaration must be directly in a block, and the lease must already be awaited.
     private static LocalDeclarationStatementSyntax? Fix(StatementSyntax statement, SemanticModel model)
     {
         if (statement.Parent is not (BlockSyntax or GlobalStatementSyntax))
@@ -41,7 +41,10 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
         {
             LocalDeclarationStatementSyntax { Declaration.Variables: [{ Initializer.Value: AwaitExpressionSyntax }] } declaration => Using(declaration),
             ExpressionStatementSyntax { Expression: AwaitExpressionSyntax acquire } => Declare(statement, acquire, model),
-            ExpressionStatementSyntax { Expression: AssignmentExpressionSyntax { Left: IdentifierNameSyntax { Identifier.Text: "_" }, Right: AwaitExpressionSyntax acquire } } => Declare(statement, acquire, model),
+            ExpressionStatementSyntax
+            {
+                Expression: AssignmentExpressionSyntax { Left: IdentifierNameSyntax { Identifier.Text: "_" }, Right: AwaitExpressionSyntax acquire },
+            } => Declare(statement, acquire, model),
             _ => null,
         };
     }
@@ -56,8 +59,8 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
     {
         var variable = SyntaxFactory.VariableDeclarator(FreeName(model, statement.SpanStart))
             .WithInitializer(SyntaxFactory.EqualsValueClause(acquire.WithoutLeadingTrivia()));
-        var declaration = SyntaxFactory.LocalDeclarationStatement(
-            SyntaxFactory.VariableDeclaration(SyntaxFactory.IdentifierName("var").WithTrailingTrivia(SyntaxFactory.Space), SyntaxFactory.SingletonSeparatedList(variable)));
+        var type = SyntaxFactory.IdentifierName("var").WithTrailingTrivia(SyntaxFactory.Space);
+        var declaration = SyntaxFactory.LocalDeclarationStatement(SyntaxFactory.VariableDeclaration(type, SyntaxFactory.SingletonSeparatedList(variable)));
         return Using(declaration.WithLeadingTrivia(statement.GetLeadingTrivia())).WithTrailingTrivia(statement.GetTrailingTrivia());
     }
 

@@ -11,7 +11,7 @@ using RedisLocking.Analyzers.Migrations;
 
 namespace RedisLocking.Analyzers.CodeFixes;
 
-/// <summary>RL0008: calls RedisLocking in place of DistributedLock or RedLock.net, and uses the lease as the handle was used.</summary>
+/// <summary>Fixes RL0008 by replacing a DistributedLock or RedLock.net call with a RedisLocking call, and updating the uses of its handle.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 internal sealed class ReplaceOldCallFix : CodeFixProvider
 {
@@ -35,7 +35,8 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
         var changes = uses.Select(Change).Append((Old: (SyntaxNode)call, New: (SyntaxNode)Acquire(old, locks).WithTriviaFrom(call)))
             .ToDictionary(change => change.Old, change => change.New);
         context.RegisterCodeFix(
-            CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]))), Title),
+            CodeAction.Create(
+                Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]))), Title),
             context.Diagnostics);
     }
 
@@ -44,15 +45,19 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
         var arguments = new[] { old.Name, old.Permits }.OfType<ExpressionSyntax>().Select(argument => argument.WithoutTrivia().ToString()).ToList();
         if (old.Expiry is { } expiry)
             arguments.Add($"new LeaseOptions {{ Ttl = {expiry.WithoutTrivia()} }}");
-        var one = SyntaxFactory.ParseExpression($"{locks}.{old.Kind}({string.Join(", ", arguments)})");
+        var lockExpression = SyntaxFactory.ParseExpression($"{locks}.{old.Kind}({string.Join(", ", arguments)})");
 
-        // Without a timeout, AcquireAsync of DistributedLock waits until the lock is free.
-        var wait = old.Wait?.WithoutTrivia() ?? (old.Throws ? SyntaxFactory.ParseExpression("System.Threading.Timeout.InfiniteTimeSpan").WithAdditionalAnnotations(Simplifier.Annotation) : null);
-        var waiting = new[] { wait, old.CancellationToken?.WithoutTrivia() }.OfType<ExpressionSyntax>().Select(SyntaxFactory.Argument).ToList();
+        // Without a timeout, DistributedLock's AcquireAsync waits indefinitely.
+        var wait = old.Wait?.WithoutTrivia();
+        if (wait is null && old.Throws)
+            wait = SyntaxFactory.ParseExpression("System.Threading.Timeout.InfiniteTimeSpan").WithAdditionalAnnotations(Simplifier.Annotation);
+
+        var method = SyntaxFactory.IdentifierName(old.Throws ? "AcquireAsync" : "TryAcquireAsync");
+        var waitArguments = new[] { wait, old.CancellationToken?.WithoutTrivia() }.OfType<ExpressionSyntax>().Select(SyntaxFactory.Argument).ToList();
+        var comma = SyntaxFactory.Token(SyntaxKind.CommaToken).WithTrailingTrivia(SyntaxFactory.Space);
         return SyntaxFactory.InvocationExpression(
-            SyntaxFactory.MemberAccessExpression(SyntaxKind.SimpleMemberAccessExpression, one, SyntaxFactory.IdentifierName(old.Throws ? "AcquireAsync" : "TryAcquireAsync")),
-            SyntaxFactory.ArgumentList(SyntaxFactory.SeparatedList(
-                waiting, Enumerable.Repeat(SyntaxFactory.Token(SyntaxKind.CommaToken).WithTrailingTrivia(SyntaxFactory.Space), Math.Max(0, waiting.Count - 1)))));
+            SyntaxFactory.MemberAccessExpression(SyntaxKind.SimpleMemberAccessExpression, lockExpression, method),
+            SyntaxFactory.ArgumentList(SyntaxFactory.SeparatedList(waitArguments, Enumerable.Repeat(comma, Math.Max(0, waitArguments.Count - 1)))));
     }
 
     private static (SyntaxNode Old, SyntaxNode New) Change(MemberAccessExpressionSyntax use)
@@ -64,7 +69,8 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
         var isNegated = use.Parent is PrefixUnaryExpressionSyntax { RawKind: (int)SyntaxKind.LogicalNotExpression };
         var replaced = isNegated ? (ExpressionSyntax)use.Parent! : use;
         var check = SyntaxFactory.ParseExpression($"{use.Expression.WithoutTrivia()} is {(isNegated ? "null" : "not null")}");
-        var needsNoParentheses = replaced.Parent is IfStatementSyntax or ParenthesizedExpressionSyntax or ArgumentSyntax or EqualsValueClauseSyntax or ReturnStatementSyntax
+        var needsNoParentheses =
+            replaced.Parent is IfStatementSyntax or ParenthesizedExpressionSyntax or ArgumentSyntax or EqualsValueClauseSyntax or ReturnStatementSyntax
             || (replaced.Parent is BinaryExpressionSyntax binary && binary.Kind() is SyntaxKind.LogicalAndExpression or SyntaxKind.LogicalOrExpression);
         return (replaced, (needsNoParentheses ? check : SyntaxFactory.ParenthesizedExpression(check)).WithTriviaFrom(replaced));
     }

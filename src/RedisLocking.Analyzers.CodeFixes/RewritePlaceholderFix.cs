@@ -9,7 +9,7 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.CodeFixes;
 
-/// <summary>RL0002: writes the placeholder that was probably meant, if there is one.</summary>
+/// <summary>Fixes RL0002 by replacing the placeholder with the one that was probably intended, if there is one.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 internal sealed class RewritePlaceholderFix : CodeFixProvider
 {
@@ -29,7 +29,8 @@ internal sealed class RewritePlaceholderFix : CodeFixProvider
                 continue;
 
             context.RegisterCodeFix(
-                CodeAction.Create($"Write {replacement}", _ => Task.FromResult(Rewrite(context.Document, root, literal, placeholder!, replacement!)), replacement),
+                CodeAction.Create(
+                    $"Write {replacement}", _ => Task.FromResult(Rewrite(context.Document, root, literal, placeholder!, replacement!)), replacement),
                 diagnostic);
         }
     }

@@ -12,13 +12,13 @@ using RedisLocking.Analyzers.Endpoints;
 namespace RedisLocking.Analyzers.CodeFixes;
 
 /// <summary>
-/// RL0006: adds <c>[DisableLocking]</c> to a GET action whose controller is locked. Not offered if the action has its own
-/// <c>[Locked]</c>, because that is deliberate.
+/// Fixes RL0006 by adding <c>[DisableLocking]</c> to a GET action whose controller is locked. The fix isn't offered if the action itself has
+/// <c>[Locked]</c>, because that is intentional.
 /// </summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 internal sealed class UnlockGetFix : CodeFixProvider
 {
-    private const string Title = "Do not take a lock here ([DisableLocking])";
+    private const string Title = "Disable locking for this action ([DisableLocking])";
 
     public override ImmutableArray<string> FixableDiagnosticIds { get; } = [Rules.LockedGet.Id];
 

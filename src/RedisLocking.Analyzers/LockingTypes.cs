@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers;
 
-/// <summary>The types of RedisLocking in a compilation, looked up only once.</summary>
+/// <summary>Caches the RedisLocking type symbols of a compilation, and recognizes their attributes and methods.</summary>
 internal sealed class LockingTypes
 {
     private readonly INamedTypeSymbol _locked;
@@ -32,7 +32,7 @@ internal sealed class LockingTypes
         _readsAttributes = compilation.GetTypeByMetadataName("RedisLocking.ReadsLockAttributesAttribute");
     }
 
-    /// <summary>Returns null if the project does not use RedisLocking. There is then nothing to analyze.</summary>
+    /// <summary>Looks up the types. Returns null if the project doesn't reference RedisLocking, so that there is nothing to analyze.</summary>
     public static LockingTypes? Find(Compilation compilation) =>
         compilation.GetTypeByMetadataName("RedisLocking.LockedAttribute") is { } locked ? new LockingTypes(compilation, locked) : null;
 
@@ -42,26 +42,27 @@ internal sealed class LockingTypes
 
     public bool IsIdempotent(ITypeSymbol? type) => Same(type, _idempotent);
 
-    /// <summary>The places of each <c>[assembly: ReadsLockAttributes(…)]</c>.</summary>
+    /// <summary>Returns the argument of each <c>[assembly: ReadsLockAttributes(…)]</c> in the assembly.</summary>
     public IEnumerable<AttributePlaces> PlacesDeclaredBy(IAssemblySymbol assembly) =>
         assembly.GetAttributes()
             .Where(attribute => Same(attribute.AttributeClass, _readsAttributes))
             .Select(attribute => attribute.ConstructorArguments is [{ Value: int places }] ? (AttributePlaces)places : AttributePlaces.None);
 
-    /// <summary>The <c>[Locked]</c> attribute on the symbol itself, or null.</summary>
+    /// <summary>Returns the <c>[Locked]</c> attribute that is applied directly to the symbol, or null.</summary>
     public AttributeData? LockOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsLocked(attribute.AttributeClass));
 
-    /// <summary>The <c>[Idempotent]</c> attribute on the symbol itself, or null.</summary>
+    /// <summary>Returns the <c>[Idempotent]</c> attribute that is applied directly to the symbol, or null.</summary>
     public AttributeData? IdempotencyOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
 
-    /// <summary>Whether a GET takes the lock, by the methods that the attribute names.</summary>
+    /// <summary>Determines whether a GET or HEAD request acquires the lock, according to the attribute's <c>Methods</c> property.</summary>
     public static bool IsTakenByGet(AttributeData locked) =>
         locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value is not { Kind: TypedConstantKind.Array, IsNull: false } methods
         || methods.Values.Any(method => method.Value is string name && name.ToUpperInvariant() is "GET" or "HEAD");
 
-    public bool IsLease(ITypeSymbol? type) => type is not null && (Same(type, _lease) || type.AllInterfaces.Any(implemented => Same(implemented, _lease)));
+    public bool IsLease(ITypeSymbol? type) =>
+        type is not null && (Same(type, _lease) || type.AllInterfaces.Any(implemented => Same(implemented, _lease)));
 
-    /// <summary>Whether the method returns a lease, directly or through a task.</summary>
+    /// <summary>Determines whether the method returns a task, or another generic type, whose type argument is a lease.</summary>
     public bool ReturnsLease(IMethodSymbol method) => method.ReturnType is INamedTypeSymbol { TypeArguments: [var result] } && IsLease(result);
 
     public bool IsTemplateParse(IMethodSymbol method) => method.Name == "Parse" && Same(method.ContainingType, _template);
@@ -70,24 +71,29 @@ internal sealed class LockingTypes
 
     public bool IsRequireIdempotency(IMethodSymbol method) => method.Name == "RequireIdempotency" && IsOfIdempotency(method);
 
-    /// <summary>Whether this is <c>RequireIdempotency</c> or <c>DisableIdempotency</c>.</summary>
+    /// <summary>Determines whether the method is <c>RequireIdempotency</c> or <c>DisableIdempotency</c>.</summary>
     public bool IsOfIdempotency(IMethodSymbol method) => Same(method.ContainingType, _idempotencyExtensions);
 
     public bool IsDisableLocking(IMethodSymbol method) => method.Name == "DisableLocking" && Same(method.ContainingType, _endpointExtensions);
 
-    /// <summary><c>AcquireAsync</c> and <c>TryAcquireAsync</c> of any lock.</summary>
+    /// <summary>Determines whether the method is <c>AcquireAsync</c> or <c>TryAcquireAsync</c> of any lock.</summary>
     public bool IsAcquire(IMethodSymbol method) =>
         method.Name is "AcquireAsync" or "TryAcquireAsync" && IsOfLock(method) && ReturnsLease(method);
 
-    /// <summary>Whether this is <c>Mutex</c> or <c>AllOf</c> of a session. The session releases all of its leases when it ends.</summary>
+    /// <summary>Determines whether the method is a session's <c>Mutex</c> or <c>AllOf</c>. A session releases its leases when it's closed.</summary>
     public bool IsLockOfSession(IMethodSymbol method) =>
-        method.Name is "Mutex" or "AllOf" && (Same(method.ContainingType, _session) || method.ContainingType.AllInterfaces.Any(implemented => Same(implemented, _session)));
+        method.Name is "Mutex" or "AllOf"
+        && (Same(method.ContainingType, _session) || method.ContainingType.AllInterfaces.Any(implemented => Same(implemented, _session)));
 
-    /// <summary>Whether this is <c>RunAsync</c> or <c>TryRunAsync</c>, which acquire and release the lock themselves.</summary>
+    /// <summary>Determines whether the method is <c>RunAsync</c> or <c>TryRunAsync</c>, which acquire and release the lock themselves.</summary>
     public bool IsRun(IMethodSymbol method) => method.Name is "RunAsync" or "TryRunAsync" && IsOfLock(method);
 
-    public static bool Same(ISymbol? one, ISymbol? other) => SymbolEqualityComparer.Default.Equals(one?.OriginalDefinition, other?.OriginalDefinition) && other is not null;
+    /// <summary>Determines whether both symbols are non-null and have the same definition, ignoring type arguments.</summary>
+    public static bool Same(ISymbol? first, ISymbol? second) =>
+        SymbolEqualityComparer.Default.Equals(first?.OriginalDefinition, second?.OriginalDefinition) && second is not null;
 
     private bool IsOfLock(IMethodSymbol method) =>
-        Same(method.ContainingType, _lock) || Same(method.ContainingType, _lockExtensions) || method.ContainingType.AllInterfaces.Any(implemented => Same(implemented, _lock));
+        Same(method.ContainingType, _lock)
+        || Same(method.ContainingType, _lockExtensions)
+        || method.ContainingType.AllInterfaces.Any(implemented => Same(implemented, _lock));
 }

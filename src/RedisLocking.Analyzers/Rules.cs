@@ -2,92 +2,95 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers;
 
-/// <summary>All diagnostics. docs/analyzers.md has a section for each.</summary>
+/// <summary>Defines all diagnostic descriptors. Each rule has a section in docs/analyzers.md.</summary>
 internal static class Rules
 {
-    /// <summary>The advice of RL0006 for an endpoint or an action.</summary>
+    /// <summary>The advice in the RL0006 message for an endpoint or an action.</summary>
     public const string SayDisableLocking = "use [DisableLocking] or DisableLocking() here";
 
-    // A test compares the address with ProjectAddress in Directory.Build.props.
+    // A test verifies that this URL matches ProjectAddress in Directory.Build.props.
     private const string Page = "https://github.com/redislocking/redislocking/blob/main/docs/analyzers.md";
 
     public static readonly DiagnosticDescriptor InvalidTemplate = Make(
         "RL0001",
-        "A lock template that cannot be read",
+        "A lock template is invalid",
         "{0}",
         DiagnosticSeverity.Error,
         "An invalid template prevents the application from starting.");
 
     public static readonly DiagnosticDescriptor UnknownPlaceholder = Make(
         "RL0002",
-        "A placeholder that nothing gives a value",
+        "A placeholder has no source for its value",
         "{0} {1}",
         DiagnosticSeverity.Warning,
-        "No parameter, property or route segment has this name. The application does not start, or refuses every request.");
+        "No parameter, property or route segment has this name. The application fails to start, or rejects every request.");
 
     public static readonly DiagnosticDescriptor UnreleasedLease = Make(
         "RL0003",
-        "A lease that is never released",
-        "The lease of this {0} is {1}, so the lock stays held until the process ends; write 'await using var lease = await …', or run the work with RunAsync",
+        "A lease is never released",
+        "The lease of this {0} is {1}, so the lock stays held until the process exits; "
+        + "write 'await using var lease = await …', or run the work with RunAsync",
         DiagnosticSeverity.Warning,
         "A lease is renewed until it is disposed or released.");
 
     public static readonly DiagnosticDescriptor UncheckedLease = Make(
         "RL0004",
-        "A lease that may be null is not checked",
+        "A lease isn't checked for null",
         "TryAcquireAsync returns null if another caller holds the lock, and {0}; check the result for null, or call AcquireAsync, which throws instead",
         DiagnosticSeverity.Warning,
-        "'await using' accepts null, so without a check the work runs even if the lock was not taken.");
+        "'await using' accepts null, so without a check, the work runs even if the lock wasn't acquired.");
 
     public static readonly DiagnosticDescriptor UnfencedWrite = Make(
         "RL0005",
-        "A write under a lock that a late holder can repeat",
-        "{0} writes under a lease that is not checked, so a holder that was paused for longer than the TTL also writes; guard the transaction (SqlFence.GuardAsync), send lease.FencingToken with the write, or call lease.ThrowIfLost() right before it",
+        "A database write under a lock isn't fenced",
+        "{0} writes under a lease that is not checked, so a holder that was paused for longer than the TTL also writes; "
+        + "guard the transaction (SqlFence.GuardAsync), send lease.FencingToken with the write, or call lease.ThrowIfLost() right before it",
         DiagnosticSeverity.Info,
-        "A lock cannot stop a paused holder that continues after its lease has ended. The resource can, if it checks the fencing token.",
+        "A lock can't stop a paused holder that continues after its lease has expired. The resource can, if it checks the fencing token.",
         isEnabled: false);
 
     public static readonly DiagnosticDescriptor LockedGet = Make(
         "RL0006",
-        "A GET that takes a lock",
-        "{0} is a GET and takes a lock, so concurrent readers get 409; lock only requests that change something, and {1}",
+        "A GET request acquires a lock",
+        "{0} is a GET and acquires a lock, so concurrent readers get 409; lock only requests that change something, and {1}",
         DiagnosticSeverity.Info,
-        "Browsers, proxies and crawlers may repeat or prefetch a GET.");
+        "Browsers, proxies and crawlers can retry or prefetch a GET request.");
 
     public static readonly DiagnosticDescriptor LockedPageHandler = Make(
         "RL0007",
-        "A lock attribute on the handler of a Razor Page",
-        "{0} cannot have its own lock, and cannot disable the lock of the page; put [Locked] on the page model, and list the methods that take the lock: Methods = [\"POST\"]",
+        "A Razor Page handler has a lock attribute",
+        "{0} cannot have its own lock, and cannot disable the lock of the page; "
+        + "put [Locked] on the page model, and list the methods that acquire the lock: Methods = [\"POST\"]",
         DiagnosticSeverity.Warning,
-        "The application does not start, because ASP.NET Core chooses the handler of a page only after the lock was taken.");
+        "The application fails to start, because ASP.NET Core selects a page's handler only after the lock is acquired.");
 
     public static readonly DiagnosticDescriptor OldCall = Make(
         "RL0008",
-        "A call of an old lock library that has a counterpart",
-        "This call of {0} takes a lock of RedisLocking, and can be {1}",
+        "A call to another lock library can use RedisLocking directly",
+        "This call of {0} acquires a RedisLocking lock, and can be replaced with {1}",
         DiagnosticSeverity.Info,
-        "The adapters keep old calls working. Direct calls also have fencing tokens.");
+        "The adapters keep existing calls working, but direct calls also provide fencing tokens.");
 
     public static readonly DiagnosticDescriptor UnreadAttribute = Make(
         "RL0009",
-        "An attribute that nothing reads",
+        "An attribute has no effect",
         "Nothing reads [{0}] on {1}; {2}",
         DiagnosticSeverity.Warning,
-        "RedisLocking reads [Locked] and [Fenced] on endpoints and on requests of MediatR, and [Idempotent] on endpoints. In other places they have no effect.");
+        "RedisLocking reads [Locked] and [Fenced] on endpoints and MediatR requests, and [Idempotent] on endpoints. Elsewhere, they have no effect.");
 
     public static readonly DiagnosticDescriptor MissingRegistration = Make(
         "RL0010",
-        "An attribute without its registration",
+        "An attribute requires a registration that is missing",
         "Nothing is registered that gives {0} its effect on {1}; {2}",
         DiagnosticSeverity.Warning,
-        "Without the registration, the application does not start, refuses the request, or runs it unprotected.");
+        "Without the registration, the application fails to start, rejects the request, or runs it unprotected.");
 
     public static readonly DiagnosticDescriptor OtherSpelling = Make(
         "RL0011",
-        "A value that a template spells differently",
-        "{0} spells this {1} differently, so it does not take the same lock; write {2} in the string of LockName.Format",
+        "A lock template formats a value differently",
+        "{0} formats this {1} differently, so it does not acquire the same lock; write {2} in the string of LockName.Format",
         DiagnosticSeverity.Warning,
-        "A lock that is taken by hand and the lock of an attribute exclude each other only if their names are equal.");
+        "A lock that is acquired in code and an attribute's lock exclude each other only if their names are equal.");
 
     public static readonly DiagnosticDescriptor MissingInterpolation = Make(
         "RL0012",
@@ -96,6 +99,7 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "Only templates, such as the argument of [Locked], have placeholders. A string that is converted to LockName is used as is.");
 
-    private static DiagnosticDescriptor Make(string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
+    private static DiagnosticDescriptor Make(
+        string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
         new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{Page}#{id.ToLowerInvariant()}");
 }

@@ -6,11 +6,11 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>RL0002 and RL0006 for controller actions.</summary>
+/// <summary>Reports RL0002 and RL0006 for controller actions.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 {
-    /// <summary>The key of a diagnostic property. It tells the code fix that the lock is on the controller.</summary>
+    /// <summary>The key of the diagnostic property that indicates to the code fix that the lock is declared on the controller.</summary>
     public const string OfController = "controller";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.UnknownPlaceholder, Rules.LockedGet];
@@ -28,14 +28,15 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 
     private static void Analyze(SymbolAnalysisContext context, LockingTypes types, EndpointTypes endpoints)
     {
-        // The actions of a base class are checked with each derived class, because the route belongs to that class.
+        // The actions of an abstract controller are skipped, because their routes depend on the derived class.
         var action = (IMethodSymbol)context.Symbol;
-        if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, ContainingType: { IsAbstract: false } controller }
+        if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false }
+            || action.ContainingType is not { IsAbstract: false } controller
             || !endpoints.IsController(controller)
             || action.GetAttributes().Any(attribute => EndpointTypes.IsOfMvc(attribute, "NonActionAttribute")))
             return;
 
-        // The Key of a controller is not checked, because it may be optional or meant only for some methods.
+        // A Key on the controller isn't checked, because it might be optional or intended for only some actions.
         var place = action.Locations[0];
         Check(WrittenTemplate.In(types.IdempotencyOn(action), "Key", place, context.CancellationToken));
         if (FindLock(action, controller, types) is not { } locked)
@@ -70,10 +71,11 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 
         return null;
 
-        bool HasLockAttribute(ISymbol symbol) => symbol.GetAttributes().Any(attribute => types.IsLocked(attribute.AttributeClass) || types.IsDisableLocking(attribute.AttributeClass));
+        bool HasLockAttribute(ISymbol symbol) =>
+            symbol.GetAttributes().Any(attribute => types.IsLocked(attribute.AttributeClass) || types.IsDisableLocking(attribute.AttributeClass));
     }
 
-    // An action can also read the request or bound properties. Its inputs are then unknown.
+    // Returns null if the action might read the request directly or through bound properties, because its inputs are then unknown.
     private static HandlerInputs? Inputs(IMethodSymbol action, INamedTypeSymbol controller, CancellationToken cancellationToken)
     {
         var looksAtRequest = action.DeclaringSyntaxReferences

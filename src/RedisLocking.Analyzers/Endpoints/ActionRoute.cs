@@ -2,11 +2,12 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>The attribute routes of an action and its controller.</summary>
+/// <summary>Reads the attribute routes of an action and its controller.</summary>
 internal static class ActionRoute
 {
-    /// <summary>All routes, as text for a message, and the names of their parameters. Null if the route is not defined by known attributes.</summary>
-    public static (string Text, IReadOnlyCollection<string> Parameters)? Find(IMethodSymbol action, INamedTypeSymbol controller, EndpointTypes endpoints)
+    /// <summary>Returns all route templates formatted for a message, and their parameter names. Returns null unless known attributes define them.</summary>
+    public static (string Text, IReadOnlyCollection<string> Parameters)? Find(
+        IMethodSymbol action, INamedTypeSymbol controller, EndpointTypes endpoints)
     {
         var templates = new List<string>();
         for (var declaring = action; declaring is not null; declaring = declaring.OverriddenMethod)
@@ -21,7 +22,7 @@ internal static class ActionRoute
                 return null;
         }
 
-        // There are no templates, so the action is routed by convention.
+        // An action without templates uses conventional routing.
         return templates.Count == 0 ? null : (string.Join("', '", Enumerable.Reverse(templates)), [.. templates.SelectMany(RouteParameters.Of)]);
     }
 

@@ -2,10 +2,13 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>The properties that the JSON of a type has. Names are compared only by letters and digits, so that every naming policy matches.</summary>
+/// <summary>Determines the JSON properties of a type. Names are compared by letters and digits only, so that every naming policy matches.</summary>
 internal static class BodyShape
 {
-    /// <summary>Whether the JSON may have a value at the path. True if this is unknown, because the type has a converter or accepts any property.</summary>
+    /// <summary>
+    /// Determines whether the JSON might have a value at the path. Also returns true if that is unknown, because the type has a converter or
+    /// accepts any property.
+    /// </summary>
     public static bool MayHave(ITypeSymbol type, IEnumerable<string> path)
     {
         foreach (var step in path)
@@ -21,7 +24,7 @@ internal static class BodyShape
         return true;
     }
 
-    /// <summary>Whether the JSON certainly has a single value at the path.</summary>
+    /// <summary>Determines whether the path leads through known properties to a value that isn't a plain object.</summary>
     public static bool HasValue(ITypeSymbol type, IEnumerable<string> path)
     {
         foreach (var step in path)
@@ -34,21 +37,22 @@ internal static class BodyShape
         return !IsPlain(type);
     }
 
-    /// <summary>The JSON names of a plain type's properties. Null if they are unknown.</summary>
+    /// <summary>Returns the JSON names of a plain type's properties, or null if they're unknown.</summary>
     public static IReadOnlyList<string>? Names(ITypeSymbol type) =>
         IsPlain(type) ? [.. Members(type).Select(member => member.JsonName ?? CamelCase(member.Name)).Distinct(StringComparer.Ordinal)] : null;
 
     private static bool IsNamed((string Name, string? JsonName, ITypeSymbol Type) member, string step) =>
         Letters(member.Name) == Letters(step) || (member.JsonName is not null && Letters(member.JsonName) == Letters(step));
 
-    // A class or struct of the application that only has properties.
+    // A plain type is an application's class or struct whose JSON consists of exactly its properties and fields.
     private static bool IsPlain(ITypeSymbol type) =>
         type is INamedTypeSymbol { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, SpecialType: SpecialType.None }
         && !type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable)
         && type.ContainingNamespace?.ToDisplayString().StartsWith("System", StringComparison.Ordinal) is not true
         && !type.GetAttributes().Any(IsOfJson)
         && Members(type).Any()
-        && !Bases(type).SelectMany(owner => owner.GetMembers()).Any(member => member.GetAttributes().Any(attribute => attribute.AttributeClass?.Name is "JsonExtensionDataAttribute" or "JsonConverterAttribute"));
+        && !Bases(type).SelectMany(owner => owner.GetMembers()).SelectMany(member => member.GetAttributes())
+            .Any(attribute => attribute.AttributeClass?.Name is "JsonExtensionDataAttribute" or "JsonConverterAttribute");
 
     private static bool IsOfJson(AttributeData attribute) => attribute.AttributeClass?.Name.StartsWith("Json", StringComparison.Ordinal) is true;
 
@@ -62,7 +66,8 @@ internal static class BodyShape
             _ => null,
         }
         where memberType is not null
-        let named = member.GetAttributes().FirstOrDefault(attribute => attribute.AttributeClass?.Name is "JsonPropertyNameAttribute" or "JsonPropertyAttribute")
+        let named = member.GetAttributes()
+            .FirstOrDefault(attribute => attribute.AttributeClass?.Name is "JsonPropertyNameAttribute" or "JsonPropertyAttribute")
         select (member.Name, named?.ConstructorArguments.FirstOrDefault().Value as string, memberType);
 
     private static ITypeSymbol WithoutNull(ITypeSymbol type) =>

@@ -4,13 +4,13 @@ using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>Checks which placeholders the requests of an endpoint can fill, with the rules of <c>RequestValue</c> in RedisLocking.AspNetCore.</summary>
-/// <param name="route">The route, as text for a message, and the names of its parameters. Null if a part of it is unknown.</param>
-/// <param name="inputs">The inputs of the handler. Null if they are unknown.</param>
-/// <param name="isAction">Whether the endpoint is a controller action, whose route may have an unknown prefix.</param>
+/// <summary>Checks whether an endpoint's requests can fill a placeholder, using the rules of <c>RequestValue</c> in RedisLocking.AspNetCore.</summary>
+/// <param name="route">The route formatted for a message, and its parameter names, or null if any part of it is unknown.</param>
+/// <param name="inputs">The inputs of the handler, or null if they're unknown.</param>
+/// <param name="isAction">Whether the endpoint is a controller action, whose route might have an unknown prefix.</param>
 internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<string> Parameters)? route, HandlerInputs? inputs, bool isAction)
 {
-    // Route values that [controller] and [action], or the conventions, provide.
+    // These route values come from the [controller] and [action] tokens or from routing conventions.
     private static readonly string[] ImplicitRouteValues = ["controller", "action", "area", "page", "handler"];
 
     public PlaceholderMistake? FindMistake(LockPlaceholder placeholder)
@@ -41,11 +41,14 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
 
     private PlaceholderMistake? FindInRoute(LockPlaceholder placeholder)
     {
-        if (route is not { } known || IsInRoute(known.Parameters, placeholder.Path) || (isAction && inputs?.Takes(placeholder.Path) is not false))
+        var mightBeInRoutePrefix = isAction && inputs?.Takes(placeholder.Path) is not false;
+        if (route is not { } known || IsInRoute(known.Parameters, placeholder.Path) || mightBeInRoutePrefix)
             return null;
+
+        var closest = Spelling.FindClosest(placeholder.Path, known.Parameters);
         return new PlaceholderMistake(
             $"has no value: the route '{known.Text}' {OwnedNames.List("parameter", known.Parameters)}",
-            Spelling.FindClosest(placeholder.Path, known.Parameters) is { } closest ? PlaceholderMistake.Rewrite(placeholder, "route", closest) : null);
+            closest is null ? null : PlaceholderMistake.Rewrite(placeholder, "route", closest));
     }
 
     private PlaceholderMistake? FindInRouteOrQuery(LockPlaceholder placeholder)
@@ -54,12 +57,13 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
             return null;
 
         var inBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
-        var replacement = Spelling.FindClosest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]) is { } closest
-            ? PlaceholderMistake.Rewrite(placeholder, null, closest)
-            : PlaceholderMistake.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
+        var withSource = PlaceholderMistake.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
+        var closest = Spelling.FindClosest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]);
+        var replacement = closest is null ? withSource : PlaceholderMistake.Rewrite(placeholder, null, closest);
+        var advice = inBody ? $"a value of the body is written {withSource}" : $"a value of the query that only the lock needs is written {withSource}";
         return new PlaceholderMistake(
-            $"has no value: the route '{known.Text}' {OwnedNames.List("parameter", known.Parameters)}, and the handler takes no '{placeholder.Path}' from the query; "
-            + (inBody ? $"a value of the body is written {PlaceholderMistake.Rewrite(placeholder, "body", placeholder.Path)}" : $"a value of the query that only the lock needs is written {PlaceholderMistake.Rewrite(placeholder, "query", placeholder.Path)}"),
+            $"has no value: the route '{known.Text}' {OwnedNames.List("parameter", known.Parameters)}, "
+            + $"and the handler takes no '{placeholder.Path}' from the query; {advice}",
             replacement);
     }
 
@@ -79,5 +83,6 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
     }
 
     private bool IsInRoute(IReadOnlyCollection<string> parameters, string name) =>
-        parameters.Contains(name, StringComparer.OrdinalIgnoreCase) || (isAction && ImplicitRouteValues.Contains(name, StringComparer.OrdinalIgnoreCase));
+        parameters.Contains(name, StringComparer.OrdinalIgnoreCase)
+        || (isAction && ImplicitRouteValues.Contains(name, StringComparer.OrdinalIgnoreCase));
 }

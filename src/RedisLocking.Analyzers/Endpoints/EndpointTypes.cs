@@ -2,10 +2,11 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>The types of ASP.NET Core that define the route of an endpoint and the inputs of its handler.</summary>
+/// <summary>Caches the ASP.NET Core type symbols that define an endpoint's route and its handler's inputs.</summary>
 internal sealed class EndpointTypes
 {
-    private static readonly HashSet<string> MapMethods = new(StringComparer.Ordinal) { "Map", "MapGet", "MapPost", "MapPut", "MapDelete", "MapPatch", "MapMethods" };
+    private static readonly HashSet<string> MapMethods =
+        new(StringComparer.Ordinal) { "Map", "MapGet", "MapPost", "MapPut", "MapDelete", "MapPatch", "MapMethods" };
 
     private readonly INamedTypeSymbol _routeBuilderExtensions;
     private readonly INamedTypeSymbol? _application;
@@ -22,18 +23,18 @@ internal sealed class EndpointTypes
         _routeTemplate = compilation.GetTypeByMetadataName("Microsoft.AspNetCore.Mvc.Routing.IRouteTemplateProvider");
     }
 
-    /// <summary>Returns null if the project has no endpoints.</summary>
+    /// <summary>Looks up the types. Returns null if the project doesn't reference ASP.NET Core routing.</summary>
     public static EndpointTypes? Find(Compilation compilation) =>
         compilation.GetTypeByMetadataName("Microsoft.AspNetCore.Builder.EndpointRouteBuilderExtensions") is { } extensions
             ? new EndpointTypes(compilation, extensions)
             : null;
 
-    /// <summary>Whether this is <c>MapPost(pattern, handler)</c> or a similar method.</summary>
+    /// <summary>Determines whether the method is <c>MapPost(pattern, handler)</c> or a similar method.</summary>
     public bool IsMap(IMethodSymbol method) => MapMethods.Contains(method.Name) && LockingTypes.Same(method.ContainingType, _routeBuilderExtensions);
 
     public bool IsMapGroup(IMethodSymbol method) => method.Name == "MapGroup" && LockingTypes.Same(method.ContainingType, _routeBuilderExtensions);
 
-    /// <summary>Routes that are mapped directly on an application have no prefix.</summary>
+    /// <summary>Determines whether the type is <c>WebApplication</c>. Routes that are mapped directly on it have no prefix.</summary>
     public bool IsApplication(ITypeSymbol? type) => LockingTypes.Same(type, _application);
 
     public bool IsController(INamedTypeSymbol type) => IsDerived(type, _controller);
@@ -50,7 +51,7 @@ internal sealed class EndpointTypes
     public bool IsRouteTemplate(AttributeData attribute) =>
         attribute.AttributeClass?.AllInterfaces.Any(implemented => LockingTypes.Same(implemented, _routeTemplate)) is true;
 
-    /// <summary>Whether this is an attribute of ASP.NET Core itself, whose first argument is known.</summary>
+    /// <summary>Determines whether the attribute is the built-in MVC attribute with the specified name.</summary>
     public static bool IsOfMvc(AttributeData attribute, string name) =>
         attribute.AttributeClass is { } type && type.Name == name && type.ContainingNamespace.ToDisplayString() == "Microsoft.AspNetCore.Mvc";
 

@@ -2,11 +2,13 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>The values that a handler takes from a request, according to its parameters. <see cref="IsOpen"/> is true if it may read others.</summary>
+/// <summary>Describes the values that a handler reads from a request, according to its parameters.</summary>
 internal sealed class HandlerInputs
 {
-    // Handlers with one of these parameters can read anything.
-    private static readonly HashSet<string> WholeRequests = new(StringComparer.Ordinal) { "HttpContext", "HttpRequest", "HttpResponse", "Stream", "PipeReader" };
+    // A handler with a parameter of one of these types can read any part of the request.
+    private static readonly HashSet<string> WholeRequests =
+        new(StringComparer.Ordinal) { "HttpContext", "HttpRequest", "HttpResponse", "Stream", "PipeReader" };
+
     private static readonly HashSet<string> NoInputs = new(StringComparer.Ordinal) { "CancellationToken", "ClaimsPrincipal" };
 
     private readonly List<string> _names = [];
@@ -18,13 +20,13 @@ internal sealed class HandlerInputs
             Add(parameter, isAction);
     }
 
-    /// <summary>Whether the handler may read more than its parameters show.</summary>
+    /// <summary>Gets whether the handler might read values other than the ones that its parameters declare.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <summary>The names of parameters that are bound from the route or the query.</summary>
+    /// <summary>Gets the names of the parameters that are bound from the route or the query string.</summary>
     public IReadOnlyCollection<string> Names => _names;
 
-    /// <summary>The types that the body may be read as. Empty if the handler does not read the body.</summary>
+    /// <summary>Gets the types to which the body might be deserialized. The collection is empty if no parameter is bound from the body.</summary>
     public IReadOnlyCollection<INamedTypeSymbol> Bodies => _bodies;
 
     public bool Takes(string name) => IsOpen || _names.Contains(name, StringComparer.OrdinalIgnoreCase);
@@ -32,7 +34,8 @@ internal sealed class HandlerInputs
     private void Add(IParameterSymbol parameter, bool isAction)
     {
         var type = parameter.Type;
-        var source = parameter.GetAttributes().FirstOrDefault(attribute => attribute.AttributeClass?.Name.StartsWith("From", StringComparison.Ordinal) is true);
+        var source = parameter.GetAttributes()
+            .FirstOrDefault(attribute => attribute.AttributeClass?.Name.StartsWith("From", StringComparison.Ordinal) is true);
         switch (source?.AttributeClass?.Name)
         {
             case "FromServicesAttribute" or "FromKeyedServicesAttribute" or "FromHeaderAttribute" or "FromFormAttribute":
@@ -48,9 +51,10 @@ internal sealed class HandlerInputs
                 return;
         }
 
+        var hasAsParameters = parameter.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "AsParametersAttribute");
         if (IsSimple(type))
             _names.Add(parameter.Name);
-        else if (parameter.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "AsParametersAttribute") || WholeRequests.Contains(type.Name) || HasCustomBinding(type))
+        else if (hasAsParameters || WholeRequests.Contains(type.Name) || HasCustomBinding(type))
             IsOpen = true;
         else if (type.TypeKind == TypeKind.Interface || NoInputs.Contains(type.Name))
             return;

@@ -5,22 +5,22 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>An endpoint that <c>MapPost</c> or a similar method creates, as far as the source shows it.</summary>
+/// <summary>Represents an endpoint that <c>MapPost</c> or a similar method creates, as far as it can be determined from the source code.</summary>
 internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes types, EndpointTypes endpoints)
 {
     public string Name => map.TargetMethod.Name;
 
-    /// <summary>The handler: a lambda, a local function or a method. Null if it is unknown.</summary>
+    /// <summary>Gets the lambda, local function or method that handles requests, or null if it's unknown.</summary>
     public IMethodSymbol? Handler { get; } = HandlerOf(map);
 
-    /// <summary>The route with the prefixes of its groups. Null if a part of it is unknown.</summary>
+    /// <summary>Returns the route pattern including its group prefixes, or null if any part of it is unknown.</summary>
     public string? Route() =>
         Argument(map, "pattern") is { ConstantValue: { HasValue: true, Value: string pattern } }
         && PrefixOf(map.Arguments[0].Value) is { } prefix
             ? $"{prefix.TrimEnd('/')}/{pattern.TrimStart('/')}"
             : null;
 
-    /// <summary>The effective lock: from the conventions after the call, or else from the handler's attributes. Null if there is none.</summary>
+    /// <summary>Returns the effective lock, or null if there is none. Chained conventions take precedence over the handler's attributes.</summary>
     public (Location Place, IReadOnlyList<WrittenTemplate> Templates)? FindLock(CancellationToken cancellationToken)
     {
         if (FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method)) is { } convention)
@@ -38,13 +38,13 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         return (place.GetLocation(), [.. WrittenTemplate.In(locked, handler.GetLocation(), cancellationToken)]);
     }
 
-    /// <summary>The effective <c>Key</c> of idempotency, if the call or the handler shows it.</summary>
+    /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
     public IEnumerable<WrittenTemplate> FindKey(CancellationToken cancellationToken) =>
         FindLastConvention(types.IsOfIdempotency) is { } convention
             ? convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(WrittenTemplate.KeyIn)
             : WrittenTemplate.In(types.IdempotencyOn(Handler), "Key", (Argument(map, "handler") ?? map).Syntax.GetLocation(), cancellationToken);
 
-    // The last convention wins: MapPost(…).RequireLock(…).DisableLocking().
+    // The last convention in a chain takes precedence, as in MapPost(…).RequireLock(…).DisableLocking().
     private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> isWanted)
     {
         IInvocationOperation? last = null;
@@ -81,18 +81,22 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
 
         return builder switch
         {
-            IInvocationOperation group when endpoints.IsMapGroup(group.TargetMethod) =>
-                Argument(group, "prefix") is { ConstantValue: { HasValue: true, Value: string prefix } } && PrefixOf(group.Arguments[0].Value) is { } before
-                    ? $"{before.TrimEnd('/')}/{prefix.Trim('/')}"
-                    : null,
-            IInvocationOperation { TargetMethod.IsExtensionMethod: true } convention when LockingTypes.Same(convention.Type, convention.Arguments[0].Value.Type) =>
-                PrefixOf(convention.Arguments[0].Value),
+            IInvocationOperation group when endpoints.IsMapGroup(group.TargetMethod) => GetGroupPrefix(group),
+            IInvocationOperation { TargetMethod.IsExtensionMethod: true } convention
+                when LockingTypes.Same(convention.Type, convention.Arguments[0].Value.Type) => PrefixOf(convention.Arguments[0].Value),
             ILocalReferenceOperation local => InitialValue(local) is { } value ? PrefixOf(value) : null,
             _ => null,
         };
     }
 
-    // If a local variable is never assigned again, its initial value is known.
+    private string? GetGroupPrefix(IInvocationOperation group)
+    {
+        if (Argument(group, "prefix") is not { ConstantValue: { HasValue: true, Value: string prefix } })
+            return null;
+        return PrefixOf(group.Arguments[0].Value) is { } outerPrefix ? $"{outerPrefix.TrimEnd('/')}/{prefix.Trim('/')}" : null;
+    }
+
+    // Returns the initial value of a local variable, or null if the variable is assigned again.
     private static IOperation? InitialValue(ILocalReferenceOperation reference)
     {
         IOperation root = reference;

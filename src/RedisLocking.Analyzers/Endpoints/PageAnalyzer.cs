@@ -5,7 +5,7 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>RL0006 and RL0007 for the models of Razor Pages.</summary>
+/// <summary>Reports RL0006 and RL0007 for Razor Page models.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class PageAnalyzer : DiagnosticAnalyzer
 {
@@ -31,18 +31,26 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
         var handlers = model.GetMembers().OfType<IMethodSymbol>().Where(EndpointTypes.IsPageHandler).ToList();
         foreach (var handler in handlers)
         {
-            if (handler.GetAttributes().FirstOrDefault(attribute => types.IsLocked(attribute.AttributeClass) || types.IsDisableLocking(attribute.AttributeClass)) is { } own)
-                context.ReportDiagnostic(Diagnostic.Create(Rules.LockedPageHandler, PlaceOf(own, handler, context.CancellationToken), $"The page handler {handler.Name}"));
+            var lockAttribute = handler.GetAttributes()
+                .FirstOrDefault(attribute => types.IsLocked(attribute.AttributeClass) || types.IsDisableLocking(attribute.AttributeClass));
+            if (lockAttribute is null)
+                continue;
+
+            var location = PlaceOf(lockAttribute, handler, context.CancellationToken);
+            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedPageHandler, location, $"The page handler {handler.Name}"));
         }
 
-        // If a page only has GETs, the lock is deliberate. A GET does not take a lock that needs the form.
+        // If a page has only GET handlers, the lock is intentional. A GET request doesn't acquire a lock whose name depends on form values.
         if (types.LockOn(model) is { } locked
             && LockingTypes.IsTakenByGet(locked)
             && handlers.Find(IsGet) is { } get && !handlers.TrueForAll(IsGet)
             && !WrittenTemplate.In(locked, model.Locations[0], context.CancellationToken).Any(template => template.Text.Contains("{form:")))
         {
             context.ReportDiagnostic(Diagnostic.Create(
-                Rules.LockedGet, PlaceOf(locked, model, context.CancellationToken), $"The page handler {get.Name}", "name the methods that take the lock: Methods = [\"POST\"]"));
+                Rules.LockedGet,
+                PlaceOf(locked, model, context.CancellationToken),
+                $"The page handler {get.Name}",
+                "list the methods that acquire the lock: Methods = [\"POST\"]"));
         }
     }
 

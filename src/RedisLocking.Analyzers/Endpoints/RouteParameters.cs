@@ -1,6 +1,6 @@
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>The names of the parameters in a route pattern: <c>id</c> and <c>rest</c> in <c>/orders/{id:int}/{**rest}</c>.</summary>
+/// <summary>Extracts the parameter names from a route pattern, such as <c>id</c> and <c>rest</c> from <c>/orders/{id:int}/{**rest}</c>.</summary>
 internal static class RouteParameters
 {
     private static readonly char[] AfterName = [':', '=', '?'];

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Fencing;
 
-/// <summary>The database types whose writes RL0005 recognizes: ADO.NET, Entity Framework Core and Dapper.</summary>
+/// <summary>Recognizes the ADO.NET, Entity Framework Core and Dapper methods that RL0005 treats as database writes.</summary>
 internal sealed class DatabaseTypes(Compilation compilation)
 {
     private readonly INamedTypeSymbol? _command = compilation.GetTypeByMetadataName("System.Data.IDbCommand");

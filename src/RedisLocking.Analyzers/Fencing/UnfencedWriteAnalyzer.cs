@@ -7,9 +7,9 @@ using Microsoft.CodeAnalysis.Operations;
 namespace RedisLocking.Analyzers.Fencing;
 
 /// <summary>
-/// RL0005, off by default: a method acquires a lease and writes to a database, but neither passes on its token nor checks
-/// whether it is lost. This is only a suggestion: the check may be in a method that is called, or writing twice may do no
-/// harm.
+/// Reports RL0005 if a method acquires a lease and writes to a database, but neither uses the fencing token nor checks whether the lease is
+/// lost. The rule is disabled by default and is only a suggestion, because the check might be in a called method, or a duplicate write might
+/// be harmless.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
@@ -33,7 +33,8 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
     private static void AnalyzeBlock(OperationBlockStartAnalysisContext context, LockingTypes types, DatabaseTypes databases)
     {
         var method = new LockedMethod();
-        context.RegisterOperationAction(operation => method.Analyze((IInvocationOperation)operation.Operation, types, databases), OperationKind.Invocation);
+        context.RegisterOperationAction(
+            operation => method.Analyze((IInvocationOperation)operation.Operation, types, databases), OperationKind.Invocation);
         context.RegisterOperationAction(operation => method.Analyze((IPropertyReferenceOperation)operation.Operation, types), OperationKind.PropertyReference);
         context.RegisterOperationBlockEndAction(method.Report);
     }
@@ -52,7 +53,8 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
                 _writes.Add(call);
 
             // If a lease is passed to another method, that method is responsible for the check.
-            if ((call.TargetMethod.Name is "ThrowIfLost" && types.IsLease(call.Instance?.Type)) || call.Arguments.Any(argument => IsPassedOn(argument, types)))
+            var checksLoss = call.TargetMethod.Name is "ThrowIfLost" && types.IsLease(call.Instance?.Type);
+            if (checksLoss || call.Arguments.Any(argument => IsPassedOn(argument, types)))
                 _isFenced = true;
         }
 

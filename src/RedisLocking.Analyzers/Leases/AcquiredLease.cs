@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>How the code around a call of <c>AcquireAsync</c> or <c>TryAcquireAsync</c> uses the returned lease.</summary>
+/// <summary>Describes how the code around a call to <c>AcquireAsync</c> or <c>TryAcquireAsync</c> uses the returned lease.</summary>
 internal readonly struct AcquiredLease
 {
     // These members return the task or its result in another form.
@@ -16,25 +16,26 @@ internal readonly struct AcquiredLease
         Parent = value.Parent;
     }
 
-    /// <summary>The outermost expression that is still the lease: <c>await one.AcquireAsync(wait)</c>.</summary>
+    /// <summary>Gets the outermost expression that still represents the lease, such as <c>await mutex.AcquireAsync(wait)</c>.</summary>
     public IOperation Value { get; }
 
     public IOperation? Parent { get; }
 
-    /// <summary>The lease is discarded and can never be released: <c>await one.AcquireAsync(wait);</c>.</summary>
+    /// <summary>Gets whether the lease is discarded and can never be released, as in <c>await mutex.AcquireAsync(wait);</c>.</summary>
     public bool IsDiscarded =>
         Parent is IExpressionStatementOperation
         || Parent is ISimpleAssignmentOperation { Target: IDiscardOperation };
 
-    /// <summary>The local variable that the lease is assigned to. Null if it is used in another way.</summary>
+    /// <summary>Gets the local variable to which the lease is assigned, or null if it's used in another way.</summary>
     public ILocalSymbol? Local => Parent switch
     {
         IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declarator } => declarator.Symbol,
-        ISimpleAssignmentOperation { Target: ILocalReferenceOperation local, Parent: IExpressionStatementOperation } assignment when assignment.Value == Value => local.Local,
+        ISimpleAssignmentOperation { Target: ILocalReferenceOperation local, Parent: IExpressionStatementOperation } assignment
+            when assignment.Value == Value => local.Local,
         _ => null,
     };
 
-    /// <summary>The lease is in a <c>await using (await …)</c> without a local variable.</summary>
+    /// <summary>Gets whether the lease is used in <c>await using (await …)</c> without a local variable.</summary>
     public bool IsUsedWithoutLocal => Parent is IUsingOperation;
 
     public static AcquiredLease From(IInvocationOperation acquire)

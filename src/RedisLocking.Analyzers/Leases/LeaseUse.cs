@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>How code uses a local variable that holds a lease.</summary>
+/// <summary>Specifies how code uses a local variable that holds a lease.</summary>
 internal enum LeaseUse
 {
     /// <summary>Assigns another value to the variable.</summary>
@@ -12,22 +12,23 @@ internal enum LeaseUse
     /// <summary>Only compares the lease with null.</summary>
     NullCheck,
 
-    /// <summary>Reads a property such as its token or name, or checks whether it is lost. The lease must still be released.</summary>
+    /// <summary>Reads a property such as the fencing token or the name, or checks for a loss. The lease must still be released.</summary>
     Read,
 
     /// <summary>Releases the lease, by <c>await using</c> or by a call.</summary>
     Release,
 
-    /// <summary>Passes the lease to other code, which may check or release it.</summary>
+    /// <summary>Passes the lease to other code, which might check or release it.</summary>
     PassOn,
 }
 
+/// <summary>Finds and classifies the uses of a lease.</summary>
 internal static class LeaseUses
 {
     private static readonly HashSet<string> ReadMembers =
         new(StringComparer.Ordinal) { "Name", "LeaseId", "FencingToken", "Lost", "Parts", "ThrowIfLost" };
 
-    /// <summary>All uses of the variable in the method that contains this operation, including nested functions.</summary>
+    /// <summary>Returns all uses of the variable in the method that contains the operation, including nested functions.</summary>
     public static List<(IOperation Place, LeaseUse Use)> Of(ILocalSymbol local, IOperation inside)
     {
         var root = inside;
@@ -41,7 +42,7 @@ internal static class LeaseUses
         ];
     }
 
-    /// <summary>How the code around this value uses it.</summary>
+    /// <summary>Determines how the surrounding code uses the value.</summary>
     public static LeaseUse Classify(IOperation value)
     {
         while (value.Parent is IConversionOperation or IParenthesizedOperation)
@@ -59,18 +60,20 @@ internal static class LeaseUses
         };
     }
 
-    private static LeaseUse OfMember(string name) =>
-        ReadMembers.Contains(name) ? LeaseUse.Read
-        : name is "DisposeAsync" or "ReleaseAsync" ? LeaseUse.Release
-        : LeaseUse.PassOn;
+    private static LeaseUse OfMember(string name) => name switch
+    {
+        _ when ReadMembers.Contains(name) => LeaseUse.Read,
+        "DisposeAsync" or "ReleaseAsync" => LeaseUse.Release,
+        _ => LeaseUse.PassOn,
+    };
 
-    // The pattern 'is { } held' gives the lease another name, by which it may be released.
+    // A pattern such as 'is { } held' assigns the lease to another variable, through which it might be released.
     private static bool IsOnlyANullCheck(IPatternOperation pattern) => pattern switch
     {
         INegatedPatternOperation negated => IsOnlyANullCheck(negated.Pattern),
         IConstantPatternOperation => true,
         ITypePatternOperation => true,
-        IRecursivePatternOperation recursive => recursive is { DeclaredSymbol: null, PropertySubpatterns.IsEmpty: true, DeconstructionSubpatterns.IsEmpty: true },
+        IRecursivePatternOperation { DeclaredSymbol: null, PropertySubpatterns.IsEmpty: true, DeconstructionSubpatterns.IsEmpty: true } => true,
         _ => false,
     };
 }

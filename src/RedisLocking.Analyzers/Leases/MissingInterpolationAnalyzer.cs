@@ -6,7 +6,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>RL0012: reports a constant such as <c>"order:{id}"</c> that is used as a lock name, where the braces are literal characters.</summary>
+/// <summary>Reports RL0012 for a constant such as <c>"order:{id}"</c> that is used as a lock name, where the braces are literal characters.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class MissingInterpolationAnalyzer : DiagnosticAnalyzer
 {

@@ -7,7 +7,7 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>RL0011: compares the values in an interpolated name with the spellings of <c>ValueText</c> in RedisLocking.Core.</summary>
+/// <summary>Reports RL0011 if an interpolated lock name formats a value differently than <c>ValueText</c> in RedisLocking.Core does.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
 {
@@ -31,10 +31,13 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
 
     private static void Analyze(SyntaxNodeAnalysisContext context, Lazy<ILookup<string, (string Text, bool IsOnType)>> templates)
     {
-        var (name, model) = ((InterpolatedStringExpressionSyntax)context.Node, context.SemanticModel);
+        var name = (InterpolatedStringExpressionSyntax)context.Node;
+        var model = context.SemanticModel;
         var call = (name.Parent as ArgumentSyntax)?.Parent?.Parent;
         var target = call is BaseObjectCreationExpressionSyntax && TypeOf(call).Type is { Name: "LockName" } made ? made : TypeOf(name).ConvertedType;
-        if (target?.ToDisplayString().TrimEnd('?') is not ("RedisLocking.LockName" or "RedisLocking.LockNameInterpolatedStringHandler") || IsOfJob(name))
+        if (target?.ToDisplayString().TrimEnd('?') is not ("RedisLocking.LockName" or "RedisLocking.LockNameInterpolatedStringHandler"))
+            return;
+        if (IsOfJob(name))
             return;
 
         var shape = string.Concat(name.Contents.Select(part => part is InterpolationSyntax hole
@@ -47,12 +50,14 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
             if (Advise(hole.Expression, type, format, isEscaped: target.Name != "LockName") is not { } advice)
                 continue;
 
-            // A chosen format may match a placeholder that is a string. A message also takes the lock of True, and of a time with its offset.
+            // An explicit format might be intended to match a string placeholder. For a message, a template also acquires the lock with "True",
+            // and the lock with a time's offset, so templates on types aren't a conflict in these cases.
             var isTakenByMessage = type is "bool" or "bool?" || format is not null;
             var twin = format is null or "O" or "o" && shape.Any(char.IsLetterOrDigit)
                 ? templates.Value[shape].FirstOrDefault(template => !(template.IsOnType && isTakenByMessage)).Text
                 : null;
-            var (severity, subject) = twin is null ? (DiagnosticSeverity.Info, "A lock template") : (DiagnosticSeverity.Warning, $"The lock template '{twin}'");
+            var severity = twin is null ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
+            var subject = twin is null ? "A lock template" : $"The lock template '{twin}'";
             context.ReportDiagnostic(Diagnostic.Create(
                 Rules.OtherSpelling, hole.GetLocation(), severity, null, null, subject, type.Replace("System.", ""), $"{{{advice}}}"));
         }
@@ -60,16 +65,18 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         TypeInfo TypeOf(SyntaxNode node) => model.GetTypeInfo(node, context.CancellationToken);
     }
 
-    // No template names a job or an election.
+    // Templates never produce the name of a job or an election.
     private static bool IsOfJob(SyntaxNode name) =>
         name.Ancestors().TakeWhile(node => node is ArgumentSyntax or ArgumentListSyntax or InvocationExpressionSyntax).OfType<InvocationExpressionSyntax>()
             .Any(call => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
 
-    // Returns null if the text may be right. A template escapes the colons of a time, and a plain string does not.
+    // Returns the expression to write instead, or null if the format might be correct. A template escapes the colons in a time, but a plain
+    // string doesn't.
     private static string? Advise(ExpressionSyntax written, string type, string? format, bool isEscaped)
     {
         var isOperand = written is SimpleNameSyntax or MemberAccessExpressionSyntax or InvocationExpressionSyntax or ParenthesizedExpressionSyntax;
-        var value = $"{(isOperand ? written.ToString() : $"({written})")}{(type.EndsWith("?", StringComparison.Ordinal) ? "!.Value" : "")}";
+        var operand = isOperand ? written.ToString() : $"({written})";
+        var value = type.EndsWith("?", StringComparison.Ordinal) ? $"{operand}!.Value" : operand;
         return (type.TrimEnd('?'), format) switch
         {
             (_, "yyyy-MM-dd") or ("System.DateOnly", "O" or "o") or ("decimal", AllDigits) => null,
@@ -83,7 +90,7 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         };
     }
 
-    // The shape of a template is its text with empty placeholders.
+    // The shape of a template is its text with the content of each placeholder removed.
     private static ILookup<string, (string Text, bool IsOnType)> TemplatesByShape(SourceNames names, LockingTypes types) =>
         (from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.Qualified(name).Parent!)
          where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))

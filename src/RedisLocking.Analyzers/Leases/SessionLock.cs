@@ -3,10 +3,13 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>Recognizes locks of a session, as far as the method shows it. The end of the session releases their leases.</summary>
+/// <summary>Recognizes locks that are created from a session within the same method. Closing the session releases their leases.</summary>
 internal static class SessionLock
 {
-    /// <summary>Whether the acquired lock comes from <c>session.Mutex(…)</c> or <c>session.AllOf(…)</c>, either directly or through a local variable that has no other value.</summary>
+    /// <summary>
+    /// Determines whether the acquired lock comes from <c>session.Mutex(…)</c> or <c>session.AllOf(…)</c>, either directly or through a local
+    /// variable that is assigned nothing else.
+    /// </summary>
     public static bool IsAcquiredBy(IInvocationOperation acquire, LockingTypes types)
     {
         // For an extension method, the lock is the first argument.

@@ -6,9 +6,9 @@ using Microsoft.CodeAnalysis.Operations;
 namespace RedisLocking.Analyzers.Leases;
 
 /// <summary>
-/// RL0004: the code does not check whether <c>TryAcquireAsync</c> returned null. If nullable warnings are on, the
-/// compiler already reports the use of a null (CS8602), and a <c>!</c> is a deliberate choice. This rule then only
-/// reports a lease that is never used.
+/// Reports RL0004 if code doesn't check whether <c>TryAcquireAsync</c> returned null. If nullable warnings are enabled, the
+/// compiler already reports a possible null dereference (CS8602), and a <c>!</c> is intentional. This rule then reports only
+/// a lease that is never dereferenced.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
@@ -32,7 +32,8 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context, LockingTypes types)
     {
         var acquire = (IInvocationOperation)context.Operation;
-        if (acquire.TargetMethod.Name == "TryAcquireAsync" && types.IsAcquire(acquire.TargetMethod) && FindMistake(AcquiredLease.From(acquire)) is { } mistake)
+        var isTryAcquire = acquire.TargetMethod.Name == "TryAcquireAsync" && types.IsAcquire(acquire.TargetMethod);
+        if (isTryAcquire && FindMistake(AcquiredLease.From(acquire)) is { } mistake)
             context.ReportDiagnostic(Diagnostic.Create(Rules.UncheckedLease, acquire.Syntax.GetLocation(), mistake));
     }
 

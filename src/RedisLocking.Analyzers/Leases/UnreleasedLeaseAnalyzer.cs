@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>RL0003: the lease is discarded, or stays in a local variable and is never released or passed on.</summary>
+/// <summary>Reports RL0003 if a lease is discarded, or is stored in a local variable and is neither released nor passed to other code.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
 {
@@ -25,7 +25,9 @@ internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context, LockingTypes types)
     {
         var acquire = (IInvocationOperation)context.Operation;
-        if (types.IsAcquire(acquire.TargetMethod) && FindMistake(AcquiredLease.From(acquire)) is { } mistake && !SessionLock.IsAcquiredBy(acquire, types))
+        if (!types.IsAcquire(acquire.TargetMethod))
+            return;
+        if (FindMistake(AcquiredLease.From(acquire)) is { } mistake && !SessionLock.IsAcquiredBy(acquire, types))
             context.ReportDiagnostic(Diagnostic.Create(Rules.UnreleasedLease, acquire.Syntax.GetLocation(), acquire.TargetMethod.Name, mistake));
     }
 

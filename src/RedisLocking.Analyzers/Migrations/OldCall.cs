@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Migrations;
 
-/// <summary>A call that acquires a lock through the interfaces of DistributedLock or RedLock.net, and its counterpart in RedisLocking.</summary>
+/// <summary>Represents a call that acquires a lock through DistributedLock's or RedLock.net's interfaces, and its RedisLocking equivalent.</summary>
 internal sealed class OldCall
 {
     private readonly IInvocationOperation _acquire;
@@ -18,10 +18,10 @@ internal sealed class OldCall
         Throws = throws;
     }
 
-    /// <summary>The method of <c>ILockProvider</c>: <c>Mutex</c>, <c>ReadLock</c>, <c>WriteLock</c> or <c>Semaphore</c>.</summary>
+    /// <summary>Gets the equivalent <c>ILockProvider</c> method: <c>Mutex</c>, <c>ReadLock</c>, <c>WriteLock</c> or <c>Semaphore</c>.</summary>
     public string Kind { get; }
 
-    /// <summary>Whether a held lock is an exception. Otherwise it is null, or a lock that is not acquired.</summary>
+    /// <summary>Gets whether the call throws if another caller holds the lock. Otherwise, it returns null or a lock that isn't acquired.</summary>
     public bool Throws { get; }
 
     public bool IsOfRedLock => _acquire.TargetMethod.Name == "CreateLockAsync";
@@ -36,11 +36,12 @@ internal sealed class OldCall
 
     public ExpressionSyntax? CancellationToken => Argument("cancellationToken");
 
-    /// <summary>Whether the wait or the token has a nullable type, which RedisLocking does not take.</summary>
+    /// <summary>Gets whether an argument, such as the timeout or the cancellation token, is nullable. RedisLocking doesn't accept those types.</summary>
     public bool HasNullableArgument =>
-        _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit && WithoutConversion(argument.Value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T });
+        _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit
+            && WithoutConversion(argument.Value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T });
 
-    /// <summary>Returns null if the call is none of an old library, or if it has no counterpart of one line.</summary>
+    /// <summary>Analyzes a call. Returns null if it doesn't belong to an old library, or has no single-expression equivalent.</summary>
     public static OldCall? From(IInvocationOperation acquire) => acquire.TargetMethod.ContainingNamespace.ToDisplayString() switch
     {
         "Medallion.Threading" => FromDistributedLock(acquire),
@@ -55,7 +56,7 @@ internal sealed class OldCall
         if (create is null || create.TargetMethod.Parameters.All(parameter => parameter.Name != "name"))
             return null;
 
-        // The lock object acquires with AcquireAsync, and its provider with AcquireLockAsync.
+        // The method is named AcquireAsync on a lock object, and AcquireLockAsync on a provider.
         return (acquire.TargetMethod.Name.Replace("Try", ""), create.TargetMethod.Name) switch
         {
             ("AcquireLockAsync", _) or ("AcquireAsync", "CreateLock") => new OldCall(acquire, create, "Mutex", throws),
@@ -66,7 +67,8 @@ internal sealed class OldCall
         };
     }
 
-    private static IOperation WithoutConversion(IOperation value) => value is IConversionOperation { IsImplicit: true } conversion ? conversion.Operand : value;
+    private static IOperation WithoutConversion(IOperation value) =>
+        value is IConversionOperation { IsImplicit: true } conversion ? conversion.Operand : value;
 
     private ExpressionSyntax? Argument(string parameter) =>
         _acquire.Arguments.Concat(_create.Arguments)

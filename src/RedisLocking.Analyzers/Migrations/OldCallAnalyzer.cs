@@ -6,13 +6,13 @@ using Microsoft.CodeAnalysis.Operations;
 namespace RedisLocking.Analyzers.Migrations;
 
 /// <summary>
-/// RL0008: a call of an old lock library that has a counterpart in RedisLocking. Only projects that use one of the adapters
-/// are analyzed, because there both calls take the same lock.
+/// Reports RL0008 for a call to an old lock library that has a RedisLocking equivalent. Only projects that reference one of the adapters
+/// are analyzed, because only then do both calls acquire the same lock.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
 {
-    /// <summary>The property of a diagnostic that has the name of the <c>ILockProvider</c> in the code.</summary>
+    /// <summary>The key of the diagnostic property that contains the name of the <c>ILockProvider</c> variable.</summary>
     public const string Locks = "locks";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.OldCall];
@@ -48,7 +48,7 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
             $"{locks}.{old.Kind}(…).{(old.Throws ? "AcquireAsync" : "TryAcquireAsync")}(…)"));
     }
 
-    /// <summary>Returns the name of the only <c>ILockProvider</c> that the code can use at this place.</summary>
+    /// <summary>Returns the name of the <c>ILockProvider</c> that is in scope at the call, or null unless there is exactly one.</summary>
     private static string? FindLocks(IInvocationOperation acquire, INamedTypeSymbol provider)
     {
         var position = acquire.Syntax.SpanStart;

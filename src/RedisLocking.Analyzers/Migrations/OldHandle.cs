@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Migrations;
 
-/// <summary>How the code uses the handle that an old library returned.</summary>
+/// <summary>Analyzes how code uses the handle that an old library returns.</summary>
 internal static class OldHandle
 {
     /// <summary>
@@ -25,7 +25,7 @@ internal static class OldHandle
         };
     }
 
-    // A lease can only be disposed asynchronously, and a written type would be the old one.
+    // A lease can be disposed only asynchronously, and an explicit variable type would still be the old library's type.
     private static bool IsFree(IVariableDeclaratorOperation variable) =>
         variable.Syntax.Parent is VariableDeclarationSyntax { Type.IsVar: true }
         && variable.Parent?.Parent?.Parent is not (IUsingOperation { IsAsynchronous: false } or IUsingDeclarationOperation { IsAsynchronous: false });
@@ -37,7 +37,9 @@ internal static class OldHandle
             root = parent;
 
         var members = new List<MemberAccessExpressionSyntax>();
-        foreach (var use in root.Descendants().OfType<ILocalReferenceOperation>().Where(use => SymbolEqualityComparer.Default.Equals(use.Local, variable.Symbol)))
+        var references = root.Descendants().OfType<ILocalReferenceOperation>()
+            .Where(reference => SymbolEqualityComparer.Default.Equals(reference.Local, variable.Symbol));
+        foreach (var use in references)
         {
             if (use.Parent is IPropertyReferenceOperation { Property.Name: "HandleLostToken" or "IsAcquired", Syntax: MemberAccessExpressionSyntax member })
                 members.Add(member);
@@ -48,13 +50,14 @@ internal static class OldHandle
         return members;
     }
 
-    // Null checks and asynchronous disposal are the same for a lease.
+    // Null checks and asynchronous disposal work unchanged with a lease.
     private static bool IsNeutral(IOperation use)
     {
         var parent = use.Parent is IConversionOperation { IsImplicit: true } conversion ? conversion.Parent : use.Parent;
         return parent switch
         {
-            IBinaryOperation comparison => comparison.LeftOperand.ConstantValue is { HasValue: true, Value: null } || comparison.RightOperand.ConstantValue is { HasValue: true, Value: null },
+            IBinaryOperation comparison => comparison.LeftOperand.ConstantValue is { HasValue: true, Value: null }
+                || comparison.RightOperand.ConstantValue is { HasValue: true, Value: null },
             IIsPatternOperation { Pattern: IConstantPatternOperation or INegatedPatternOperation { Pattern: IConstantPatternOperation } } => true,
             IInvocationOperation { TargetMethod.Name: "DisposeAsync" } => true,
             IUsingOperation { IsAsynchronous: true } => true,

@@ -1,6 +1,6 @@
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>The attributes that need a reader, by their names in brackets.</summary>
+/// <summary>Identifies the attributes that take effect only if some code reads them. The member names appear in messages.</summary>
 internal enum AttributeKind
 {
     Locked,

@@ -3,15 +3,19 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Recognizes the attributes that need a reader.</summary>
+/// <summary>Maps attribute types to <see cref="AttributeKind"/> values.</summary>
 internal static class AttributeKinds
 {
     public static readonly string[] Names = ["Locked", "LockedAttribute", "Idempotent", "IdempotentAttribute", "Fenced", "FencedAttribute"];
 
-    public static AttributeKind? Of(INamedTypeSymbol? type) =>
-        type is null ? null
-        : type.Is("RedisLocking.LockedAttribute") ? AttributeKind.Locked
-        : type.Is("RedisLocking.IdempotentAttribute") ? AttributeKind.Idempotent
-        : type.Is("RedisLocking.IFencedWork") ? AttributeKind.Fenced
-        : null;
+    public static AttributeKind? Of(INamedTypeSymbol? type)
+    {
+        if (type is null)
+            return null;
+        if (type.Is("RedisLocking.LockedAttribute"))
+            return AttributeKind.Locked;
+        if (type.Is("RedisLocking.IdempotentAttribute"))
+            return AttributeKind.Idempotent;
+        return type.Is("RedisLocking.IFencedWork") ? AttributeKind.Fenced : null;
+    }
 }

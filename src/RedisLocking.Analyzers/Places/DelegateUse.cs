@@ -1,14 +1,14 @@
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>What a project does with a function. Of several uses, the highest counts.</summary>
+/// <summary>Specifies how a project uses a function. If there are multiple uses, the highest value applies.</summary>
 internal enum DelegateUse
 {
-    /// <summary>It is only called, or not used.</summary>
+    /// <summary>The function is only called directly, or isn't used.</summary>
     None,
 
-    /// <summary>It becomes a delegate, which other code may map.</summary>
+    /// <summary>The function is converted to a delegate, which other code might map to an endpoint.</summary>
     Passed,
 
-    /// <summary>It is the handler of an endpoint.</summary>
+    /// <summary>The function is the handler of an endpoint.</summary>
     Mapped,
 }

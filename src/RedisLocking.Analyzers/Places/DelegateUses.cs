@@ -4,10 +4,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Finds out whether a function becomes a delegate. A minimal API reads the attributes of its delegate's method.</summary>
+/// <summary>Determines whether a function is converted to a delegate. Minimal APIs read the attributes of a delegate's method.</summary>
 internal sealed class DelegateUses(AnalyzedProject project)
 {
-    /// <summary>Whether the project may make endpoints of methods, or of their attributes, without naming them.</summary>
+    /// <summary>Determines whether the project might use reflection to create endpoints from methods, or to copy their attributes to endpoints.</summary>
     public static bool MapsByReflection(SourceNames names) =>
         names.Has("CreateDelegate", "RequestDelegateFactory") || (names.Has("GetCustomAttributes") && names.Has("WithMetadata", "Metadata"));
 
@@ -31,7 +31,8 @@ internal sealed class DelegateUses(AnalyzedProject project)
         && (method.Locations.Any(function.Locations.Contains)
             || LockingTypes.Same(method, function.PartialDefinitionPart)
             || ((method.IsAbstract || method.IsVirtual || method.IsOverride)
-                && project.WithDerivedTypes(function.ContainingType).SelectMany(TypeNames.WithSupertypes).Any(type => LockingTypes.Same(type, method.ContainingType))));
+                && project.WithDerivedTypes(function.ContainingType).SelectMany(TypeNames.WithSupertypes)
+                    .Any(type => LockingTypes.Same(type, method.ContainingType))));
 
     private static string? NameOf(InvocationExpressionSyntax call) => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText;
 
@@ -43,7 +44,9 @@ internal sealed class DelegateUses(AnalyzedProject project)
     };
 
     private static DelegateUse UseOf(SyntaxNode value) =>
-        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } && IsMap(NameOf(call)) ? DelegateUse.Mapped : DelegateUse.Passed;
+        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } && IsMap(NameOf(call))
+            ? DelegateUse.Mapped
+            : DelegateUse.Passed;
 
     private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
         project.Names.Find(name).Select(SourceNames.Qualified)

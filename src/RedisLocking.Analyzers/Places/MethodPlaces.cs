@@ -4,12 +4,12 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Decides which kind of place a method, a local function or a lambda is.</summary>
+/// <summary>Classifies a method, a local function or a lambda as a <see cref="Place"/>.</summary>
 internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpoints)
 {
     private readonly DelegateUses _delegates = new(project);
 
-    /// <summary>Returns null if the project does not show it, or if RL0007 reports the attribute.</summary>
+    /// <summary>Classifies the method. Returns null if the project's code doesn't determine its role, or if RL0007 reports the attribute.</summary>
     public Place? Find(IMethodSymbol method, AttributeKind attribute)
     {
         if (method.MethodKind is MethodKind.AnonymousFunction or MethodKind.LocalFunction)
@@ -22,7 +22,7 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             return null;
         }
 
-        // Blazor makes a delegate of each event handler.
+        // Blazor converts each event handler to a delegate, so check for components before checking for delegates.
         if (!method.IsStatic && family.Exists(Frameworks.IsComponent))
             return Place.ComponentMethod;
         if (CanBeAction(method) && family.Exists(type => Frameworks.IsController(type) || Frameworks.IsGrpcService(type)))
@@ -33,22 +33,29 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         return UnlessDelegate(method, InFramework(family) ?? (MayBeMappedElsewhere(method) ? null : Place.Method));
     }
 
-    private static Place? InFramework(List<INamedTypeSymbol> family) =>
-        family.Exists(Frameworks.IsController) ? Place.NonAction
-        : family.Exists(Frameworks.IsPage) ? Place.PageMethod
-        : family.Exists(Frameworks.IsHub) ? Place.HubMethod
-        : family.Exists(Frameworks.IsFastEndpoint) ? Place.FastEndpointMethod
-        : family.Exists(Frameworks.IsRequestHandler) ? Place.Handler
-        : null;
+    private static Place? InFramework(List<INamedTypeSymbol> family)
+    {
+        if (family.Exists(Frameworks.IsController))
+            return Place.NonAction;
+        if (family.Exists(Frameworks.IsPage))
+            return Place.PageMethod;
+        if (family.Exists(Frameworks.IsHub))
+            return Place.HubMethod;
+        if (family.Exists(Frameworks.IsFastEndpoint))
+            return Place.FastEndpointMethod;
+        return family.Exists(Frameworks.IsRequestHandler) ? Place.Handler : null;
+    }
 
     private static bool CanBeAction(IMethodSymbol method) =>
-        method is { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false } && !IsNonAction(method);
+        method is { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false }
+        && !IsNonAction(method);
 
     private static bool IsNonAction(IMethodSymbol? method) =>
         method is not null && (method.HasAttribute("Microsoft.AspNetCore.Mvc.NonActionAttribute") || IsNonAction(method.OverriddenMethod));
 
     private static bool UsesAspNetCore(IMethodSymbol method) =>
-        method.Parameters.SelectMany(parameter => parameter.GetAttributes().Select(ITypeSymbol? (attribute) => attribute.AttributeClass).Append(parameter.Type))
+        method.Parameters
+            .SelectMany(parameter => parameter.GetAttributes().Select(ITypeSymbol? (attribute) => attribute.AttributeClass).Append(parameter.Type))
             .Append(method.ReturnType)
             .Any(type => type?.ToDisplayString().Contains("Microsoft.AspNetCore.") is true);
 
@@ -59,13 +66,16 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         _ => place,
     };
 
-    // The public methods of a library's services are reported, because that is where most of these mistakes are.
+    // Another project could map any public method of a library. Ordinary service methods are still reported, because most misplaced attributes are there.
     private bool MayBeMappedElsewhere(IMethodSymbol method)
     {
         var type = method.ContainingType;
-        return Frameworks.HasRoute(method) || Frameworks.HasRoute(type) || DelegateUses.MapsByReflection(project.Names)
-            || (project.Exports(method)
-                && (method.IsStatic || UsesAspNetCore(method) || type.NameEndsWith("Endpoint", "Endpoints")
-                    || (type is { TypeKind: TypeKind.Class, IsAbstract: true } && !Frameworks.IsWorker(type))));
+        if (Frameworks.HasRoute(method) || Frameworks.HasRoute(type) || DelegateUses.MapsByReflection(project.Names))
+            return true;
+        if (!project.Exports(method))
+            return false;
+
+        var looksLikeHandler = method.IsStatic || UsesAspNetCore(method) || type.NameEndsWith("Endpoint", "Endpoints");
+        return looksLikeHandler || (type is { TypeKind: TypeKind.Class, IsAbstract: true } && !Frameworks.IsWorker(type));
     }
 }

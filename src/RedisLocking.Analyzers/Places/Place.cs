@@ -1,25 +1,28 @@
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>A kind of place where <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> can stand.</summary>
-/// <param name="Kinds">The declarations that cover it. One of them is enough.</param>
-/// <param name="Name">What a message calls it.</param>
+/// <summary>Represents a kind of declaration to which <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> can be applied.</summary>
+/// <param name="Kinds">The <c>[ReadsLockAttributes]</c> values that cover the declaration. Any one of them is sufficient.</param>
+/// <param name="Name">The description of the declaration in messages.</param>
 /// <param name="ForLocked">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>
-/// <param name="ForIdempotent">The same for <c>[Idempotent]</c>.</param>
+/// <param name="ForIdempotent">The advice for <c>[Idempotent]</c>, or null if RedisLocking reads the attribute here.</param>
 internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLocked, string? ForIdempotent = Place.UseEndpoint)
 {
     private const string UseEndpoint = "only endpoints can be idempotent, so put it on the endpoint";
-    private const string TakeLock = "take the lock in the method with locks.Mutex(name).RunAsync(…)";
+    private const string TakeLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
     private const string MoveOrTakeLock = $"put it on the endpoint or the request, or {TakeLock}";
-    private const string TakeLockInHandler = "take the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a locked request from it";
+    private const string TakeLockInHandler =
+        "acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a locked request from it";
 
     public static readonly Place Endpoint = new(AttributePlaces.Endpoints, "an endpoint", ForLocked: null, ForIdempotent: null);
 
-    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a request of MediatR", ForLocked: null, $"{UseEndpoint} that sends it");
+    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a MediatR request", ForLocked: null, $"{UseEndpoint} that sends it");
 
-    public static readonly Place Message = new(AttributePlaces.Messages, "a message", "run the message through IMessageLocks in its pipeline", $"{UseEndpoint} that sends it");
+    public static readonly Place Message = new(
+        AttributePlaces.Messages, "a message", "run the message through IMessageLocks in its pipeline", $"{UseEndpoint} that sends it");
 
-    /// <summary>It can also be the message of a bus.</summary>
-    public static readonly Place Notification = new(AttributePlaces.Services | AttributePlaces.Messages, "a notification", "let its handlers send a request with the lock");
+    /// <summary>A MediatR notification, which might also be used as a message on a bus.</summary>
+    public static readonly Place Notification = new(
+        AttributePlaces.Services | AttributePlaces.Messages, "a notification", "let its handlers send a request with the lock");
 
     public static readonly Place Handler = new(AttributePlaces.Services, "a handler", "put it on the request");
 
@@ -49,7 +52,7 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLock
 
     public static readonly Place FastEndpointRequest = FastEndpointMethod with { Kinds = ServiceOrMessage.Kinds, Name = "a request of FastEndpoints" };
 
-    /// <summary>The declaration that a message suggests.</summary>
+    /// <summary>Gets the <c>[ReadsLockAttributes]</c> value that a message suggests.</summary>
     public AttributePlaces Declaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
 
     public string? AdviceFor(AttributeKind attribute) => attribute switch

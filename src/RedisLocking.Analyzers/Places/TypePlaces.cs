@@ -4,10 +4,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Decides which kind of place a class or struct is.</summary>
+/// <summary>Classifies a class or struct as a <see cref="Place"/>.</summary>
 internal sealed class TypePlaces(AnalyzedProject project)
 {
-    /// <summary>Returns null if the project does not show it.</summary>
+    /// <summary>Classifies the type. Returns null if the project's code doesn't determine its role.</summary>
     public Place? Find(INamedTypeSymbol type, AttributeKind attribute)
     {
         var family = project.WithDerivedTypes(type).ToList();
@@ -26,7 +26,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
         if (family.Exists(IsEndpoint))
             return Place.Endpoint;
 
-        // A request that also runs through IMessageLocks may not need the registration for endpoints.
+        // A request that also runs through IMessageLocks might not need the registration for endpoints.
         var isFastRequest = family.Exists(project.IsRequestOfFastEndpoint);
         if (isFastRequest && attribute is AttributeKind.Locked)
             return project.Names.Has("IMessageLocks", "ReadsLockAttributes") ? null : Place.Endpoint;
@@ -45,27 +45,42 @@ internal sealed class TypePlaces(AnalyzedProject project)
         if (family.Exists(Frameworks.IsMessage))
             return Place.Message;
 
-        // Another project may derive a request or a controller from it.
-        return type.IsAbstract && project.Exports(type) ? null : isFastRequest ? Place.FastEndpointRequest : ByShape(type);
+        // Another project might derive a request or a controller from an exported abstract type.
+        if (type.IsAbstract && project.Exports(type))
+            return null;
+        return isFastRequest ? Place.FastEndpointRequest : ByShape(type);
     }
 
     private static Place ByShape(INamedTypeSymbol type)
     {
-        var members = type.WithBaseTypes().Where(declaring => declaring.SpecialType is SpecialType.None).SelectMany(declaring => declaring.GetMembers()).ToList();
-        if (type.IsRecord || type.IsValueType || !members.Exists(member => member is IMethodSymbol { MethodKind: MethodKind.Ordinary, IsOverride: false }))
+        var members = type.WithBaseTypes()
+            .Where(declaring => declaring.SpecialType is SpecialType.None)
+            .SelectMany(declaring => declaring.GetMembers())
+            .ToList();
+        var hasMethods = members.Exists(member => member is IMethodSymbol { MethodKind: MethodKind.Ordinary, IsOverride: false });
+        if (type.IsRecord || type.IsValueType || !hasMethods)
             return Place.Message;
-        return members.Exists(member => member is IPropertySymbol { DeclaredAccessibility: Accessibility.Public, IsStatic: false }) ? Place.ServiceOrMessage : Place.Service;
+
+        var hasProperties = members.Exists(member => member is IPropertySymbol { DeclaredAccessibility: Accessibility.Public, IsStatic: false });
+        return hasProperties ? Place.ServiceOrMessage : Place.Service;
     }
 
     private bool IsEndpoint(INamedTypeSymbol type) =>
-        Frameworks.IsController(type) || Frameworks.IsPage(type) || Frameworks.IsHub(type) || Frameworks.IsGrpcService(type) || Frameworks.IsFastEndpoint(type)
+        Frameworks.IsController(type)
+        || Frameworks.IsPage(type)
+        || Frameworks.IsHub(type)
+        || Frameworks.IsGrpcService(type)
+        || Frameworks.IsFastEndpoint(type)
         || CopiedTypes().Any(copied => LockingTypes.Same(TypeIn(copied), type));
 
     private bool MayBeEndpoint(INamedTypeSymbol type) =>
-        Frameworks.IsNamedController(type) || Frameworks.IsServiceContract(type) || Frameworks.HasRoute(type) || type.GetMembers().OfType<IMethodSymbol>().Any(Frameworks.HasRoute)
+        Frameworks.IsNamedController(type)
+        || Frameworks.IsServiceContract(type)
+        || Frameworks.HasRoute(type)
+        || type.GetMembers().OfType<IMethodSymbol>().Any(Frameworks.HasRoute)
         || (project.Exports(type) && type.WithSupertypes().Any(super => super.NameEndsWith("Endpoint", "Endpoints")));
 
-    // The EndpointType of FastEndpoints is always one of its own classes.
+    // The EndpointType property of FastEndpoints is exempt, because it always refers to a FastEndpoints endpoint class.
     private bool CopiesAttributesOfUnknownTypes() =>
         CopiedTypes().Any(copied => TypeIn(copied) is null && SourceNames.Unqualified(copied)?.Identifier.ValueText != "EndpointType")
         || DelegateUses.MapsByReflection(project.Names);

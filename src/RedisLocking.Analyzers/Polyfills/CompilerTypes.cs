@@ -1,4 +1,4 @@
-// Types that the compiler needs and netstandard2.0 does not have.
+// These types are required by the compiler, but are missing from netstandard2.0.
 
 namespace System.Runtime.CompilerServices
 {

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace System;
 
-/// <summary>Members of newer frameworks that the files shared with the runtime use.</summary>
+/// <summary>Provides the members that netstandard2.0 lacks, for the source files that are shared with the runtime libraries.</summary>
 internal static class FrameworkMembers
 {
     extension(ArgumentNullException)

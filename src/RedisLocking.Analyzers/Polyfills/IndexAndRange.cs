@@ -1,6 +1,6 @@
 namespace System;
 
-/// <summary>Supports <c>text[1..^1]</c>.</summary>
+/// <summary>Enables the index and range syntax, such as <c>text[1..^1]</c>, on netstandard2.0.</summary>
 internal readonly struct Index(int value, bool fromEnd = false)
 {
     public int GetOffset(int length) => fromEnd ? length - value : value;

@@ -1,6 +1,6 @@
 namespace System.Buffers;
 
-/// <summary>A simple replacement for the framework's SearchValues, without its speed.</summary>
+/// <summary>Provides an unoptimized replacement for the framework's <c>SearchValues</c> on netstandard2.0.</summary>
 internal sealed class SearchValues<T>(T[] values)
 {
     public T[] Values => values;

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Projects;
 
-/// <summary>A referenced assembly that may use RedisLocking, and is not a part of it.</summary>
+/// <summary>Represents a referenced assembly that might use RedisLocking but isn't one of its packages.</summary>
 internal sealed class Library
 {
     private static readonly HashSet<string> Packages = new(StringComparer.Ordinal)
@@ -18,7 +18,7 @@ internal sealed class Library
     {
         Assembly = assembly;
 
-        // An editor references the source of another project, and a build its metadata.
+        // In an IDE, a project reference provides the other project's source code. In a build, it provides only metadata.
         if (reference is CompilationReference project)
         {
             var source = new SourceNames(project.Compilation);
@@ -45,7 +45,7 @@ internal sealed class Library
         }
     }
 
-    /// <summary>Whether it is known to use one of these types of the namespace <c>RedisLocking</c>.</summary>
+    /// <summary>Determines whether the assembly is known to use any of the specified types in the <c>RedisLocking</c> namespace.</summary>
     public bool Names(params string[] types) => types.Any(_names);
 
     private static bool UsesPackages(IAssemblySymbol assembly) =>

@@ -7,30 +7,30 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace RedisLocking.Analyzers.Projects;
 
 /// <summary>
-/// Finds the uses of a name in all files of a project, including generated ones. A rule that asks here need not wait for the end of
-/// the compilation, so editors show it while the user types.
+/// Finds the uses of an identifier in all files of a project, including generated ones. A rule that uses this class doesn't need a compilation
+/// end action, so an IDE can show its diagnostics while the user types.
 /// </summary>
 internal sealed class SourceNames(Compilation compilation)
 {
-    // An editor makes a new compilation for each change, but keeps the trees of the other files.
+    // An IDE creates a new compilation for each edit, but reuses the syntax trees of the unchanged files.
     private static readonly ConditionalWeakTable<SyntaxTree, HashSet<string>> NamesOfTree = new();
 
     private readonly ConcurrentDictionary<string, SimpleNameSyntax[]> _uses = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<SyntaxTree, SemanticModel> _models = new();
     private readonly ConcurrentDictionary<SyntaxNode, ISymbol[]> _meanings = new();
 
-    /// <summary>The uses of the names. Declarations and comments are not uses.</summary>
+    /// <summary>Returns the uses of the identifiers, excluding declarations and comments.</summary>
     public IEnumerable<SimpleNameSyntax> Find(params string[] names) => names.SelectMany(name => _uses.GetOrAdd(name, Search));
 
     public bool Has(params string[] names) => Find(names).Any();
 
-    /// <summary>The symbols that the node can mean. There are none if the code has an error.</summary>
+    /// <summary>Returns the symbols to which the node might refer. The list is empty if the node can't be resolved.</summary>
     public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _meanings.GetOrAdd(node, BindCore);
 
-    /// <summary>The value of a constant string, or null for any other node.</summary>
+    /// <summary>Returns the value of a constant string, or null for any other node.</summary>
     public string? TextOf(SyntaxNode node) => ModelOf(node).GetConstantValue(node).Value as string;
 
-    /// <summary>The name with its qualifier: <c>orders.Pay</c> for <c>Pay</c>.</summary>
+    /// <summary>Returns the name including its qualifier, such as <c>orders.Pay</c> for <c>Pay</c>.</summary>
     public static ExpressionSyntax Qualified(SimpleNameSyntax name) => name.Parent switch
     {
         MemberAccessExpressionSyntax access when access.Name == name => access,
@@ -39,7 +39,7 @@ internal sealed class SourceNames(Compilation compilation)
         _ => name,
     };
 
-    /// <summary>The name without its qualifier, or null if the expression is not a name.</summary>
+    /// <summary>Returns the name without its qualifier, or null if the expression isn't a name.</summary>
     public static SimpleNameSyntax? Unqualified(ExpressionSyntax expression) => expression switch
     {
         MemberAccessExpressionSyntax access => access.Name,
@@ -53,7 +53,12 @@ internal sealed class SourceNames(Compilation compilation)
     private static HashSet<string> Index(SyntaxTree tree) => new(NamesIn(tree).Select(name => name.Identifier.ValueText), StringComparer.Ordinal);
 
     private SimpleNameSyntax[] Search(string name) =>
-        [.. compilation.SyntaxTrees.Where(tree => NamesOfTree.GetValue(tree, Index).Contains(name)).SelectMany(NamesIn).Where(use => use.Identifier.ValueText == name)];
+    [
+        .. compilation.SyntaxTrees
+            .Where(tree => NamesOfTree.GetValue(tree, Index).Contains(name))
+            .SelectMany(NamesIn)
+            .Where(use => use.Identifier.ValueText == name),
+    ];
 
     [SuppressMessage("MicrosoftCodeAnalysisCorrectness", "RS1030", Justification = "Only the few nodes with a matching name are bound, and each only once.")]
     private SemanticModel ModelOf(SyntaxNode node) => _models.GetOrAdd(node.SyntaxTree, tree => compilation.GetSemanticModel(tree));

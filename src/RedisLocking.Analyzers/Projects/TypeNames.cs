@@ -11,10 +11,10 @@ internal static class TypeNames
             yield return type;
     }
 
-    /// <summary>The type, its base types and its interfaces.</summary>
+    /// <summary>Returns the type, its base types and its interfaces.</summary>
     public static IEnumerable<INamedTypeSymbol> WithSupertypes(this INamedTypeSymbol type) => type.WithBaseTypes().Concat(type.AllInterfaces);
 
-    /// <summary>Whether the type is, extends or implements one of the named types.</summary>
+    /// <summary>Determines whether the type is, extends or implements any of the specified types.</summary>
     public static bool Is(this INamedTypeSymbol type, params string[] fullNames) =>
         type.WithSupertypes().Any(super => fullNames.Any(name =>
             name.EndsWith(super.Name, StringComparison.Ordinal) && name == $"{super.ContainingNamespace?.ToDisplayString()}.{super.Name}"));
@@ -22,8 +22,10 @@ internal static class TypeNames
     public static bool HasAttribute(this ISymbol symbol, params string[] fullNames) =>
         symbol.GetAttributes().Any(attribute => attribute.AttributeClass?.Is(fullNames) is true);
 
-    /// <summary>Whether the type or a supertype has one of the attributes.</summary>
-    public static bool InheritsAttribute(this INamedTypeSymbol type, params string[] fullNames) => type.WithSupertypes().Any(super => super.HasAttribute(fullNames));
+    /// <summary>Determines whether the type, a base type or an interface has any of the specified attributes.</summary>
+    public static bool InheritsAttribute(this INamedTypeSymbol type, params string[] fullNames) =>
+        type.WithSupertypes().Any(super => super.HasAttribute(fullNames));
 
-    public static bool NameEndsWith(this ISymbol symbol, params string[] endings) => endings.Any(ending => symbol.Name.EndsWith(ending, StringComparison.Ordinal));
+    public static bool NameEndsWith(this ISymbol symbol, params string[] suffixes) =>
+        suffixes.Any(suffix => symbol.Name.EndsWith(suffix, StringComparison.Ordinal));
 }

@@ -7,7 +7,7 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>Decides whether something reads an attribute.</summary>
+/// <summary>Determines whether any code reads an attribute, and creates the diagnostic if none does.</summary>
 internal sealed class AttributeCheck
 {
     private readonly TypePlaces _types;
@@ -26,7 +26,7 @@ internal sealed class AttributeCheck
         _calls = new EndpointCalls(project, _methods);
     }
 
-    /// <summary>Returns RL0009 or RL0010 for an attribute on a type or a function, or null if something may read it.</summary>
+    /// <summary>Returns RL0009 or RL0010 for an attribute on a type or a function, or null if some code might read it.</summary>
     public Diagnostic? FindMistake(AttributeKind attribute, ISymbol? owner, Location location)
     {
         var place = owner switch
@@ -43,16 +43,20 @@ internal sealed class AttributeCheck
             return null;
 
         var declare = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.Declaration})]";
-        var remedy = place == Place.Message && attribute is not AttributeKind.Idempotent ? $"{advice}, and {declare}"
-            : attribute is AttributeKind.Fenced ? advice
-            : $"{advice}; if your own code reads it, {declare}";
+        var remedy = attribute switch
+        {
+            not AttributeKind.Idempotent when place == Place.Message => $"{advice}, and {declare}",
+            AttributeKind.Fenced => advice,
+            _ => $"{advice}; if your own code reads it, {declare}",
+        };
         return Diagnostic.Create(Rules.UnreadAttribute, location, attribute, place.Name, remedy);
     }
 
-    /// <summary>Returns RL0009 for a call that runs the handler of an endpoint without the effect of its attribute, or null.</summary>
+    /// <summary>Returns RL0009 for a direct call to an endpoint's handler that bypasses the handler's attribute, or null.</summary>
     public Diagnostic? FindUnprotectedCall(SyntaxNodeAnalysisContext context)
     {
-        var (call, model) = ((InvocationExpressionSyntax)context.Node, context.SemanticModel);
+        var call = (InvocationExpressionSyntax)context.Node;
+        var model = context.SemanticModel;
         if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MayBeAttributed(name.Identifier.ValueText)
             || model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
             return null;
@@ -65,11 +69,11 @@ internal sealed class AttributeCheck
             .FirstOrDefault();
     }
 
-    /// <summary>Returns RL0010, or null if something may read the attribute.</summary>
-    /// <param name="attribute">The attribute, or the one that the code stands for.</param>
+    /// <summary>Returns RL0010, or null if some code might read the attribute.</summary>
+    /// <param name="attribute">The attribute, or the attribute to which the code is equivalent.</param>
     /// <param name="place">An endpoint or a request.</param>
-    /// <param name="written">What the code has, such as <c>RequireLock</c>.</param>
-    /// <param name="location">Where it has that.</param>
+    /// <param name="written">The code as it appears in the message, such as <c>RequireLock</c>.</param>
+    /// <param name="location">The location of that code.</param>
     public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string written, Location location) =>
         _registrations.FindMissing(attribute, place) is { } advice && !_ownReaders.MayRead(attribute, place)
             ? Diagnostic.Create(Rules.MissingRegistration, location, written, place.Name, advice)

@@ -5,16 +5,16 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>Finds an endpoint that calls the handler of another. Only the attributes of the endpoint that a request reaches are read.</summary>
+/// <summary>Finds endpoints that call another endpoint's handler. Only the attributes of the endpoint that a request is routed to take effect.</summary>
 internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces methods)
 {
     private readonly Lazy<HashSet<string?>> _attributed = new(() =>
         [.. project.Names.Find(AttributeKinds.Names).Select(name => DeclaredName(SourceNames.Qualified(name).Parent?.Parent?.Parent))]);
 
-    /// <summary>Whether a function of this name has one of the attributes.</summary>
+    /// <summary>Determines whether any function with this name has one of the attributes.</summary>
     public bool MayBeAttributed(string name) => _attributed.Value.Contains(name);
 
-    /// <summary>Whether the call is in an endpoint, and nothing suggests that this endpoint has the attribute's effect or does not want it.</summary>
+    /// <summary>Determines whether the call is in an endpoint that shows no sign of having equivalent protection or of opting out.</summary>
     public bool IsUnprotected(SyntaxNode call, IMethodSymbol callee, IMethodSymbol? caller, AttributeKind attribute)
     {
         while (caller is not null && methods.Find(caller, attribute) != Place.Endpoint)
@@ -22,16 +22,23 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
         if (caller is null || methods.Find(callee, attribute) != Place.Endpoint)
             return false;
 
-        var (require, disable) = attribute is AttributeKind.Idempotent ? ("RequireIdempotency", "DisableIdempotency") : ("RequireLock", "DisableLocking");
+        var require = attribute is AttributeKind.Idempotent ? "RequireIdempotency" : "RequireLock";
+        var disable = attribute is AttributeKind.Idempotent ? "DisableIdempotency" : "DisableLocking";
         var owners = WithOverridden(caller).Concat<ISymbol>(project.WithDerivedTypes(caller.ContainingType).SelectMany(TypeNames.WithBaseTypes));
+        var hasAttribute = owners.SelectMany(owner => owner.GetAttributes())
+            .Any(applied => AttributeKinds.Of(applied.AttributeClass) == attribute || applied.AttributeClass?.Name == $"{disable}Attribute");
+        if (hasAttribute)
+            return false;
+
         var body = caller.DeclaringSyntaxReferences.SelectMany(reference => reference.GetSyntax().DescendantTokens());
-        return !owners.SelectMany(owner => owner.GetAttributes())
-                .Any(own => AttributeKinds.Of(own.AttributeClass) == attribute || own.AttributeClass?.Name == $"{disable}Attribute")
-            && !body.Any(token => token.ValueText is "AcquireAsync" or "TryAcquireAsync" or "RunAsync" or "TryRunAsync" or "GuardAsync")
-            && !project.Names.Find(require, disable, "WithMetadata", "WithLockAttributesOf").Any(convention => MayReach(convention, call));
+        var acquiresLock = body.Any(token => token.ValueText is "AcquireAsync" or "TryAcquireAsync" or "RunAsync" or "TryRunAsync" or "GuardAsync");
+        if (acquiresLock)
+            return false;
+
+        return !project.Names.Find(require, disable, "WithMetadata", "WithLockAttributesOf").Any(convention => MayReach(convention, call));
     }
 
-    // A convention reaches any endpoint, unless it follows the MapPost or similar call of another handler.
+    // A convention might apply to any endpoint, unless it's chained to a MapPost or similar call for a different handler.
     private static bool MayReach(SimpleNameSyntax convention, SyntaxNode call)
     {
         var chain = SourceNames.Qualified(convention);

@@ -8,7 +8,7 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>RL0009 and RL0010: finds the attributes, and the code that stands for one. It compares names before it binds anything.</summary>
+/// <summary>Reports RL0009 and RL0010 for the attributes and their equivalents in code. For speed, it compares names before it binds symbols.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
 {
@@ -40,7 +40,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
         });
     }
 
-    // The code of a .razor file reaches the compiler as generated code.
+    // The compiler receives the code of a .razor file as generated code.
     private static bool IsWrittenByUser(SyntaxNodeAnalysisContext context) =>
         !context.IsGeneratedCode || context.Node.GetLocation().GetMappedLineSpan().Path.EndsWith(".razor", StringComparison.OrdinalIgnoreCase);
 
@@ -52,23 +52,41 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
             return null;
 
         var declaration = attribute.Parent!.Parent!;
-        var owner = declaration is LambdaExpressionSyntax ? Bind(context, declaration) : context.SemanticModel.GetDeclaredSymbol(declaration, context.CancellationToken);
+        var owner = declaration is LambdaExpressionSyntax
+            ? Bind(context, declaration)
+            : context.SemanticModel.GetDeclaredSymbol(declaration, context.CancellationToken);
         return check.FindMistake(kind, owner, attribute.GetLocation());
     }
 
-    private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check) =>
-        SourceNames.Unqualified(((InvocationExpressionSyntax)context.Node).Expression) is { Identifier.ValueText: "RequireLock" or "RequireIdempotency" } name
-        && Bind(context, context.Node) is IMethodSymbol method && (types.IsRequireLock(method) || types.IsRequireIdempotency(method))
-            ? check.FindMissingRegistration(types.IsRequireLock(method) ? AttributeKind.Locked : AttributeKind.Idempotent, Place.Endpoint, method.Name, name.GetLocation())
-            : null;
+    private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
+    {
+        var name = SourceNames.Unqualified(((InvocationExpressionSyntax)context.Node).Expression);
+        if (name is not { Identifier.ValueText: "RequireLock" or "RequireIdempotency" } || Bind(context, context.Node) is not IMethodSymbol method)
+            return null;
 
-    // A request that computes the name of its lock needs no attribute.
-    private static Diagnostic? FindInInterface(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check) =>
-        SourceNames.Unqualified(((BaseTypeSyntax)context.Node).Type) is { Identifier.ValueText: "ILockedRequest" or "ILockedMessage" } name
-        && context.SemanticModel.GetDeclaredSymbol(context.Node.Parent!.Parent!, context.CancellationToken) is INamedTypeSymbol type
-        && type.Is("RedisLocking.ILockedMessage") && Frameworks.IsRequest(type) && types.LockOn(type) is null
+        var isLock = types.IsRequireLock(method);
+        if (!isLock && !types.IsRequireIdempotency(method))
+            return null;
+
+        var kind = isLock ? AttributeKind.Locked : AttributeKind.Idempotent;
+        return check.FindMissingRegistration(kind, Place.Endpoint, method.Name, name.GetLocation());
+    }
+
+    // A request that computes its lock name through an interface has no attribute, but needs the same registration.
+    private static Diagnostic? FindInInterface(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
+    {
+        var name = SourceNames.Unqualified(((BaseTypeSyntax)context.Node).Type);
+        if (name is not { Identifier.ValueText: "ILockedRequest" or "ILockedMessage" })
+            return null;
+        if (context.SemanticModel.GetDeclaredSymbol(context.Node.Parent!.Parent!, context.CancellationToken) is not INamedTypeSymbol type)
+            return null;
+
+        var isLockedOnlyByInterface = type.Is("RedisLocking.ILockedMessage") && Frameworks.IsRequest(type) && types.LockOn(type) is null;
+        return isLockedOnlyByInterface
             ? check.FindMissingRegistration(AttributeKind.Locked, Place.Request, name.Identifier.ValueText, name.GetLocation())
             : null;
+    }
 
-    private static ISymbol? Bind(SyntaxNodeAnalysisContext context, SyntaxNode node) => context.SemanticModel.GetSymbolInfo(node, context.CancellationToken).Symbol;
+    private static ISymbol? Bind(SyntaxNodeAnalysisContext context, SyntaxNode node) =>
+        context.SemanticModel.GetSymbolInfo(node, context.CancellationToken).Symbol;
 }

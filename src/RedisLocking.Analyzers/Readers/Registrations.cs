@@ -3,7 +3,7 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>Finds out whether an application lacks the call that gives an attribute its effect.</summary>
+/// <summary>Determines whether an application lacks the registration call that an attribute requires.</summary>
 internal sealed class Registrations(AnalyzedProject project)
 {
     private const string Endpoints = "LockingServiceCollectionExtensions";
@@ -11,7 +11,7 @@ internal sealed class Registrations(AnalyzedProject project)
     private const string Recommended = "RedisLocksHostBuilderExtensions";
     private const string MediatR = "MediatRLockingExtensions";
 
-    /// <summary>Returns the advice with the line to add. Returns null if the call exists, or if it may be in another project.</summary>
+    /// <summary>Returns advice with the call to add, or null if the call exists or might be in another project.</summary>
     /// <param name="attribute">The attribute.</param>
     /// <param name="place">An endpoint or a request.</param>
     public string? FindMissing(AttributeKind attribute, Place place)
@@ -19,19 +19,30 @@ internal sealed class Registrations(AnalyzedProject project)
         if (!project.IsExecutable)
             return null;
 
-        var (advice, package) = place == Place.Request ? (ForRequests(), "RedisLocking.MediatR") : (ForEndpoints(attribute), "RedisLocking.AspNetCore");
-        if (advice is not null && Calls(Recommended, "AddRedisLocks"))
+        var isRequest = place == Place.Request;
+        var package = isRequest ? "RedisLocking.MediatR" : "RedisLocking.AspNetCore";
+        var advice = isRequest ? ForRequests() : ForEndpoints(attribute);
+        if (advice is null)
+            return null;
+
+        if (Calls(Recommended, "AddRedisLocks"))
             advice = project.References(package) ? null : $"add the package {package}";
-        else if (advice is not null && project.References("RedisLocking") && !project.Names.Has("AddRedisLocking", "AddInMemoryLocking"))
-            advice = $"call builder.AddRedisLocks(){(project.References(package) ? "" : $", and add the package {package}")}";
+        else if (project.References("RedisLocking") && !project.Names.Has("AddRedisLocking", "AddInMemoryLocking"))
+            advice = project.References(package) ? "call builder.AddRedisLocks()" : $"call builder.AddRedisLocks(), and add the package {package}";
         return advice is null || project.Libraries.Count > 0 || project.HasTests ? null : advice;
     }
 
-    private string? ForEndpoints(AttributeKind attribute) =>
-        Calls(Endpoints, "AddEndpointLocking") || Calls(Idempotency, "AddIdempotency") || (attribute is not AttributeKind.Idempotent && Calls(Endpoints, "AddLocking"))
-        || !project.Names.Has("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults")
-            ? null
-            : Advise("AddEndpointLocking", "RedisLocking.AspNetCore");
+    private string? ForEndpoints(AttributeKind attribute)
+    {
+        var isRegistered = Calls(Endpoints, "AddEndpointLocking")
+            || Calls(Idempotency, "AddIdempotency")
+            || (attribute is not AttributeKind.Idempotent && Calls(Endpoints, "AddLocking"));
+        if (isRegistered)
+            return null;
+
+        var hasWebHost = project.Names.Has("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
+        return hasWebHost ? Advise("AddEndpointLocking", "RedisLocking.AspNetCore") : null;
+    }
 
     private string? ForRequests()
     {
@@ -42,9 +53,11 @@ internal sealed class Registrations(AnalyzedProject project)
         return Calls(Endpoints, "AddLocking") ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
     }
 
-    private string Advise(string method, string package) => $"call builder.Services.{method}(){(project.References(package) ? "" : $" of the package {package}")}";
+    private string Advise(string method, string package) =>
+        project.References(package) ? $"call builder.Services.{method}()" : $"call builder.Services.{method}() of the package {package}";
 
-    // Other types have methods with these names. A call that does not compile yet counts.
+    // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.
     private bool Calls(string type, params string[] methods) =>
-        project.Names.Find(methods).Select(project.Names.Bind).Any(meanings => meanings.Count == 0 || meanings.Any(method => method.ContainingType?.Name == type));
+        project.Names.Find(methods).Select(project.Names.Bind)
+            .Any(symbols => symbols.Count == 0 || symbols.Any(method => method.ContainingType?.Name == type));
 }

@@ -6,7 +6,7 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Requests;
 
-/// <summary>RL0002 for wrappers, and for requests of MediatR and FastEndpoints. Their placeholders are paths of properties.</summary>
+/// <summary>Reports RL0002 for MediatR requests, FastEndpoints requests and request wrappers. Their placeholders are property paths.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class RequestAnalyzer : DiagnosticAnalyzer
 {
@@ -41,7 +41,7 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
         if (!type.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest") && !project.IsRequestOfFastEndpoint(type))
             return;
 
-        // If the type inherits the attribute, the template may be right for other types, so the mistake is reported on
+        // If the type inherits the attribute, the template might be valid for other derived types, so the diagnostic is reported on
         // the type.
         var templates = WrittenTemplate.In(locked, type.Locations[0], context.CancellationToken);
         PlaceholderMistake.Report(

@@ -6,13 +6,13 @@ using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Requests;
 
-/// <summary>Follows the path of a placeholder through properties, with the rules of <c>PlaceholderPath</c> in RedisLocking.Core.</summary>
+/// <summary>Resolves a placeholder's path through properties, using the rules of <c>PlaceholderPath</c> in RedisLocking.Core.</summary>
 internal static class RequestPath
 {
     public static PlaceholderMistake? FindMistake(INamedTypeSymbol request, LockPlaceholder placeholder)
     {
         if (PlaceholderSources.IsAvailableToMessages(placeholder.Source))
-            return null; // The HTTP request that sends the message has these.
+            return null; // These values come from the HTTP request that sends the message.
         if (placeholder.Source is { } source)
         {
             return new PlaceholderMistake(
@@ -24,7 +24,7 @@ internal static class RequestPath
         var steps = placeholder.Path.Split('.');
         for (var index = 0; index < steps.Length; index++)
         {
-            // The type behind a type parameter is only known when the request is sent.
+            // The type argument of a type parameter is known only when the request is sent.
             if (owner.TypeKind is TypeKind.TypeParameter or TypeKind.Error)
                 return null;
 
@@ -37,36 +37,40 @@ internal static class RequestPath
         return IsSingleValue(owner) ? null : NoSingleValue(owner);
     }
 
-    /// <summary>Returns null if the property that <c>Inner</c> names may hold a request.</summary>
+    /// <summary>Returns an error message, or null if the property that <c>Inner</c> specifies might contain a request.</summary>
     public static string? FindMistakeInInner(INamedTypeSymbol wrapper, string inner)
     {
         if (Readable(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
-            return $"asks for '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
+            return $"refers to '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
 
-        // A request may derive from any open type of the application.
+        // A request can derive from any of the application's unsealed types.
         var type = WithoutNull(found.Type);
         var isClosed = type.IsSealed || type is IArrayTypeSymbol || type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
-        var isData = IsSingleValue(type) || type.AllInterfaces.Prepend(type).Any(one => one.SpecialType is SpecialType.System_Collections_IEnumerable);
+        var isData = IsSingleValue(type)
+            || type.AllInterfaces.Prepend(type).Any(candidate => candidate.SpecialType is SpecialType.System_Collections_IEnumerable);
         var isRequest = type is INamedTypeSymbol named
             && (named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest", "RedisLocking.ILockedMessage")
                 || named.InheritsAttribute("RedisLocking.LockedAttribute"));
-        return isClosed && isData && !isRequest
-            ? $"names a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is never a request; name the property with the one request"
-            : null;
+        if (!isClosed || !isData || isRequest)
+            return null;
+
+        var typeName = type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
+        return $"refers to a {typeName}, which is never a request; specify the property that contains the request";
     }
 
-    private static PlaceholderMistake NoSuchProperty(LockPlaceholder placeholder, ITypeSymbol owner, string[] steps, int index, List<IPropertySymbol> properties)
+    private static PlaceholderMistake NoSuchProperty(
+        LockPlaceholder placeholder, ITypeSymbol owner, string[] steps, int index, List<IPropertySymbol> properties)
     {
         var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
         var closest = Spelling.FindClosest(steps[index], names);
         var replacement = closest is null ? null
             : PlaceholderMistake.Rewrite(placeholder, null, string.Join(".", steps.Take(index).Append(closest).Concat(steps.Skip(index + 1))));
-        return new PlaceholderMistake($"asks for '{steps[index]}'; {owner.Name} {OwnedNames.List("property", names)}", replacement);
+        return new PlaceholderMistake($"refers to '{steps[index]}'; {owner.Name} {OwnedNames.List("property", names)}", replacement);
     }
 
     private static PlaceholderMistake NoSingleValue(ITypeSymbol type) =>
         new($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; "
-            + $"name one of its parts: it {ListProperties(type)}");
+            + $"specify one of its properties: it {ListProperties(type)}");
 
     private static string ListProperties(ITypeSymbol type) =>
         OwnedNames.List("property", [.. Readable(type).Select(property => property.Name).Distinct(StringComparer.Ordinal)]);
@@ -79,7 +83,8 @@ internal static class RequestPath
     private static IEnumerable<IPropertySymbol> Readable(ITypeSymbol type) =>
         (type.TypeKind == TypeKind.Interface ? type.AllInterfaces.Prepend(type) : Bases(type))
         .SelectMany(owner => owner.GetMembers().OfType<IPropertySymbol>())
-        .Where(property => property is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public, GetMethod.DeclaredAccessibility: Accessibility.Public });
+        .Where(property => property is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public })
+        .Where(property => property.GetMethod is { DeclaredAccessibility: Accessibility.Public });
 
     private static bool IsSingleValue(ITypeSymbol type) =>
         type.TypeKind is TypeKind.TypeParameter or TypeKind.Error
@@ -88,7 +93,8 @@ internal static class RequestPath
         || HasOwnToString(type);
 
     private static bool IsFormattable(ITypeSymbol type) =>
-        type.TypeKind == TypeKind.Enum || type.AllInterfaces.Prepend(type).Any(implemented => implemented is { Name: nameof(IFormattable), ContainingNamespace.Name: nameof(System) });
+        type.TypeKind == TypeKind.Enum
+        || type.AllInterfaces.Prepend(type).Any(implemented => implemented is { Name: nameof(IFormattable), ContainingNamespace.Name: nameof(System) });
 
     // The generated ToString of a record is not accepted, because its result changes if a property is added.
     private static bool HasOwnToString(ITypeSymbol type)

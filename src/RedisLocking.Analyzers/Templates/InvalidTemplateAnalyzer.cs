@@ -7,7 +7,7 @@ using RedisLocking.Templates;
 
 namespace RedisLocking.Analyzers.Templates;
 
-/// <summary>RL0001: reports the errors of the template parser for constant templates.</summary>
+/// <summary>Reports RL0001 for constant templates that the template parser rejects.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
 {
@@ -22,7 +22,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             if (LockingTypes.Find(start.Compilation) is not { } types)
                 return;
 
-            // An attribute is an object creation too, except on lambdas and local functions.
+            // Attributes are reported as object creations, except on lambdas and local functions.
             start.RegisterOperationAction(operation => Analyze(operation, types), OperationKind.ObjectCreation, OperationKind.Invocation);
             start.RegisterOperationAction(operation => Report(operation, WrittenTemplate.KeyIn(operation.Operation)), OperationKind.SimpleAssignment);
             start.RegisterOperationAction(operation => AnalyzeFunction(operation, types), OperationKind.AnonymousFunction, OperationKind.LocalFunction);

@@ -1,13 +1,14 @@
 namespace RedisLocking.Analyzers.Templates;
 
-/// <summary>Lists the names that a type or a route has.</summary>
+/// <summary>Formats the properties of a type or the parameters of a route for a message.</summary>
 internal static class OwnedNames
 {
-    /// <summary>The end of a message: <c>has no …</c>, or <c>has the … a, b</c>.</summary>
+    /// <summary>Returns a phrase such as <c>has no property</c> or <c>has the properties a, b</c>.</summary>
     public static string List(string kind, IReadOnlyCollection<string> names) => names.Count switch
     {
         0 => $"has no {kind}",
         1 => $"has the {kind} {names.First()}",
-        _ => $"has the {kind.Replace("property", "propertie")}s {string.Join(", ", names)}",
+        _ when kind == "property" => $"has the properties {string.Join(", ", names)}",
+        _ => $"has the {kind}s {string.Join(", ", names)}",
     };
 }

@@ -4,14 +4,14 @@ using RedisLocking.Templates;
 
 namespace RedisLocking.Analyzers.Templates;
 
-/// <summary>A mistake in a placeholder, and the probable correction, if there is one.</summary>
+/// <summary>Represents an error in a placeholder, and its probable correction if there is one.</summary>
 internal sealed record PlaceholderMistake(string What, string? Replacement = null)
 {
-    /// <summary>The keys of the diagnostic properties that the code fix reads.</summary>
+    // The keys of the diagnostic properties that the code fix reads.
     public const string PlaceholderKey = "placeholder";
     public const string ReplacementKey = "replacement";
 
-    /// <summary>Reports each wrong placeholder. RL0001 reports templates that cannot be parsed.</summary>
+    /// <summary>Reports each invalid placeholder. Templates that can't be parsed are skipped, because RL0001 reports them.</summary>
     public static void Report(IEnumerable<WrittenTemplate> templates, Func<LockPlaceholder, PlaceholderMistake?> find, Action<Diagnostic> report)
     {
         foreach (var template in templates)
@@ -26,9 +26,13 @@ internal sealed record PlaceholderMistake(string What, string? Replacement = nul
         }
     }
 
-    /// <summary>Writes the placeholder with another source and path, and with its modifiers.</summary>
-    public static string Rewrite(LockPlaceholder placeholder, string? source, string path) =>
-        $"{{{(source is null ? "" : $"{source}:")}{path}{string.Concat(placeholder.Modifiers.Select(modifier => $"|{modifier}"))}}}";
+    /// <summary>Formats the placeholder with a different source and path, and with its original modifiers.</summary>
+    public static string Rewrite(LockPlaceholder placeholder, string? source, string path)
+    {
+        var sourcePrefix = source is null ? "" : $"{source}:";
+        var modifiers = string.Concat(placeholder.Modifiers.Select(modifier => $"|{modifier}"));
+        return $"{{{sourcePrefix}{path}{modifiers}}}";
+    }
 
     private Diagnostic ToDiagnostic(WrittenTemplate template, LockPlaceholder placeholder)
     {

@@ -5,13 +5,13 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Templates;
 
-/// <summary>A constant template in the source code, with its location.</summary>
+/// <summary>Represents a constant template in the source code, with its location.</summary>
 internal readonly record struct WrittenTemplate(string Text, Location Location)
 {
-    /// <summary>Whether it is a <c>Key</c>. Clients may send one that the handler has no use for.</summary>
+    /// <summary>Gets whether the template is an idempotency <c>Key</c>. Clients can send a key that the handler doesn't read.</summary>
     public bool IsKey { get; init; }
 
-    /// <summary>The templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
+    /// <summary>Returns the templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
     public static IEnumerable<WrittenTemplate> In(ImmutableArray<IArgumentOperation> arguments) =>
         arguments
             .Where(argument => argument.Parameter is { Name: "templates" or "template" or "text" })
@@ -20,8 +20,8 @@ internal readonly record struct WrittenTemplate(string Text, Location Location)
             .Select(value => new WrittenTemplate((string)value.ConstantValue.Value!, value.Syntax.GetLocation()));
 
     /// <summary>
-    /// The templates of a <c>[Locked(…)]</c> attribute. If the attribute is in another file, they get the location
-    /// <paramref name="elsewhere"/>.
+    /// Returns the templates of a <c>[Locked(…)]</c> attribute. If the attribute is in a different file than <paramref name="elsewhere"/>, that
+    /// location is used instead.
     /// </summary>
     public static IEnumerable<WrittenTemplate> In(AttributeData locked, Location elsewhere, CancellationToken cancellationToken)
     {
@@ -40,14 +40,18 @@ internal readonly record struct WrittenTemplate(string Text, Location Location)
         }
     }
 
-    /// <summary>The template of an operation that sets <c>Key</c> of an <c>IdempotentAttribute</c> or an <c>IdempotencyPolicy</c>.</summary>
+    /// <summary>Returns the template if the operation sets <c>Key</c> of an <c>IdempotentAttribute</c> or an <c>IdempotencyPolicy</c>.</summary>
     public static IEnumerable<WrittenTemplate> KeyIn(IOperation operation) =>
-        operation is ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key, Value.ConstantValue.Value: string text } set
+        operation is ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key } set
+        && set.Value.ConstantValue.Value is string text
         && key.Property.ContainingType.ToDisplayString() is "RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"
             ? [new WrittenTemplate(text, set.Value.Syntax.GetLocation()) { IsKey = true }]
             : [];
 
-    /// <summary>The text of a setting of an attribute, such as <c>Key</c>. In another file, it gets the location <paramref name="elsewhere"/>.</summary>
+    /// <summary>
+    /// Returns the value of an attribute's named argument, such as <c>Key</c>. If the attribute is in a different file than
+    /// <paramref name="elsewhere"/>, that location is used instead.
+    /// </summary>
     public static IEnumerable<WrittenTemplate> In(AttributeData? attribute, string setting, Location elsewhere, CancellationToken cancellationToken)
     {
         if (attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == setting).Value.Value is not string text)
