@@ -145,7 +145,7 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
         return host;
     }
 
-    // On a busy machine, the start may have stopped waiting.
+    // On a busy machine, startup might have completed before the connections were open.
     private static Task ShouldConnectAsync(ILockProvider locks, int connections) => Eventually.BecomesTrueAsync(
         () => ((IHasConnections)locks).Runners.Count(runner => runner.Connection is { WasConnected: true, Cluster.IsKnown: true }) == connections,
         $"{connections} connections are open");

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Tests.Configuration;
 
-/// <summary>Longer turns are the default only where no program can rely on short ones.</summary>
+/// <summary>Verifies that MaxTurn is enabled by default only where no existing application can rely on short turns.</summary>
 [Tier.Unit]
 public sealed class DefaultTurnTests
 {

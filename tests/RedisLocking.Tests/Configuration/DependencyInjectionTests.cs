@@ -33,7 +33,8 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     public async Task ReleaseInBackground_comes_from_a_configuration_section()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(
-            [new("ConnectionString", redis.Server.ConnectionString), new("KeyPrefix", _prefix), new("OperationDeadline", "00:00:20"), new("ReleaseInBackground", "true")]).Build();
+            [new("ConnectionString", redis.Server.ConnectionString), new("KeyPrefix", _prefix),
+                new("OperationDeadline", "00:00:20"), new("ReleaseInBackground", "true")]).Build();
         await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
 
         await using var lease = await services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);

@@ -62,7 +62,7 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
     [InlineData("default:s3cr3t@SERVER", "ConnectionString has no valid server address")]
     [InlineData("redis-cli --tls -u redis://default:s3cr3t@SERVER", "ConnectionString has no valid server address")]
     [InlineData("default:s3cr3t@SERVER,serviceName=main", "ConnectionString has no valid server address")]
-    [InlineData("\"redis://default:s3cr3t@SERVER\"", "Redis refused the login")]
+    [InlineData("\"redis://default:s3cr3t@SERVER\"", "Redis rejected the login")]
     [InlineData("SERVER,password=\"s3cr3t\"", "the quotes were sent as part of the password")]
     [InlineData("SERVER,name=app;password=s3cr3t", "set password=… in the connection string")]
     public async Task Failed_connection_is_explained_without_the_password(string connectionString, string explanation)

@@ -6,7 +6,7 @@ using RedisLocking.Configuration;
 
 namespace RedisLocking.Tests.Configuration;
 
-/// <summary>A password file works however it was saved, and one without a password stops the start.</summary>
+/// <summary>Verifies that password files are read in any encoding, and that a file without a valid password is rejected.</summary>
 [Tier.Unit]
 public sealed class PasswordFileTests : IDisposable
 {
@@ -32,7 +32,7 @@ public sealed class PasswordFileTests : IDisposable
     [InlineData(null, "does not exist.")]
     [InlineData("", "is empty; it must contain the password.")]
     [InlineData(" \r\n", "is empty; it must contain the password.")]
-    [InlineData("user\nsecret\n", "has several lines; it must contain only the password.")]
+    [InlineData("user\nsecret\n", "has multiple lines; it must contain only the password.")]
     public void A_file_without_one_password_is_refused_by_its_name(string? content, string expected)
     {
         if (content is not null)
@@ -57,7 +57,8 @@ public sealed class PasswordFileTests : IDisposable
         var section = new ConfigurationBuilder().AddInMemoryCollection([new("PasswordFile", Path)]).Build();
         using var services = new ServiceCollection().AddRedisLocking(section).BuildServiceProvider();
 
-        Should.Throw<OptionsValidationException>(() => services.GetRequiredService<IOptions<RedisLockOptions>>().Value).Message.ShouldContain($"'{Path}' does not exist");
+        Should.Throw<OptionsValidationException>(() => services.GetRequiredService<IOptions<RedisLockOptions>>().Value)
+            .Message.ShouldContain($"'{Path}' does not exist");
     }
 
     private static string RefusalOf(string path) =>

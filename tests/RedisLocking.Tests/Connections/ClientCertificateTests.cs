@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A server whose certificate is from a private CA, and which asks its clients for one.</summary>
+/// <summary>Tests a Redis server that has a certificate from a private CA and requires client certificates.</summary>
 [Tier.System]
 public sealed class ClientCertificateTests : IDisposable
 {
@@ -24,13 +24,15 @@ public sealed class ClientCertificateTests : IDisposable
         var port = await FreePortAsync();
         await using var server = await RedisServer.StartAsync(new RedisServerOptions
         {
-            ExtraArguments = ["--tls-port", $"{port}", "--tls-cert-file", In("redis.crt"), "--tls-key-file", In("redis.key"), "--tls-ca-cert-file", In("ca.crt"), "--tls-auth-clients", "yes"],
+            ExtraArguments = ["--tls-port", $"{port}", "--tls-cert-file", In("redis.crt"), "--tls-key-file",
+                In("redis.key"), "--tls-ca-cert-file", In("ca.crt"), "--tls-auth-clients", "yes"],
         });
         using var certificate = X509Certificate2.CreateFromPemFile(In("client.crt"), In("client.key"));
 
         await using var both = Open(Clients.LongDeadline, Trust, Identify);
         await both.LockAsync();
-        await Eventually.BecomesTrueAsync(async () => (await server.OurConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)), "messages arrive too");
+        await Eventually.BecomesTrueAsync(
+            async () => (await server.OurConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)), "messages arrive too");
 
         await using var untrusting = Open(TimeSpan.FromMilliseconds(500), Identify);
         await untrusting.UntilRefusedAsync("the TLS handshake with Redis failed");
@@ -42,7 +44,8 @@ public sealed class ClientCertificateTests : IDisposable
 
         RedisLockProvider Open(TimeSpan deadline, params Action<ConfigurationOptions>[] steps) => Providers.Open(
             $"127.0.0.1:{port},ssl=true,sslHost=localhost",
-            options => (options.OperationDeadline, options.ConfigureClient) = (deadline, Clients.Configuring(client => Array.ForEach(steps, step => step(client)))));
+            options =>
+                (options.OperationDeadline, options.ConfigureClient) = (deadline, Clients.Configuring(client => Array.ForEach(steps, step => step(client)))));
     }
 
     private static async Task<int> FreePortAsync()

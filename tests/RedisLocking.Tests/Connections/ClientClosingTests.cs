@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A connection is closed while one of its calls has no answer yet.</summary>
+/// <summary>Tests closing a connection while one of its calls is pending.</summary>
 [Tier.System]
 public sealed class ClientClosingTests : IAsyncLifetime
 {
@@ -48,7 +48,7 @@ public sealed class ClientClosingTests : IAsyncLifetime
             },
             "the connection is closed");
 
-        await Eventually.BecomesTrueAsync(() => _call.IsFaulted || _call.IsCanceled, "the call has ended without an answer");
+        await Eventually.BecomesTrueAsync(() => _call.IsFaulted || _call.IsCanceled, "the call has failed or was canceled");
 
         // Client 2.x sometimes cancels the call and sometimes fails it.
         if (typeof(ConnectionMultiplexer).Assembly.GetName().Version!.Major >= 3)

@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>An application may close its connection before the provider that listens on it: nothing is said of what the client then makes of its channels.</summary>
+/// <summary>Tests an application that closes its connection before it disposes the provider that has subscriptions on it.</summary>
 [Tier.System]
 public sealed class ClosedClientTests
 {

@@ -6,7 +6,7 @@ using StackExchange.Redis.Configuration;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>What the application's callback may do, and what happens if it fails.</summary>
+/// <summary>Tests what the <c>ConfigureClient</c> callback can change, and how its failures are handled.</summary>
 [Tier.System]
 public sealed class ConfigureClientTests(RedisServerFixture redis)
 {
@@ -15,7 +15,9 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     [Fact]
     public async Task A_callback_that_throws_is_named_and_tried_again_but_not_for_each_call()
     {
-        var (calls, isDown, thrown) = (0, true, new HttpRequestException("The token service is down."));
+        var calls = 0;
+        var isDown = true;
+        var thrown = new HttpRequestException("The token service is down.");
         await using var locks = Open((_, _) =>
         {
             Interlocked.Increment(ref calls);
@@ -32,7 +34,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
 
         calls.ShouldBeLessThanOrEqualTo(1 + (int)(2 * TimeProvider.System.GetElapsedTime(began).TotalSeconds));
         Volatile.Write(ref isDown, false);
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks are granted");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
 
     [Theory]
@@ -54,10 +56,10 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
             ShortDeadline,
             ",connectTimeout=3000");
 
-        await locks.UntilRefusedAsync("ConfigureClient has given no answer yet");
+        await locks.UntilRefusedAsync("ConfigureClient has not completed yet");
 
         await (await first.Task).CancelledAsync();
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks are granted");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
         end.Set();
     }
 
@@ -66,7 +68,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     {
         await using var locks = Open((_, cancellation) => Task.Delay(Timeout.Infinite, cancellation), settings: ",connectTimeout=200");
 
-        await locks.UntilRefusedAsync("ConfigureClient gave no answer within 0.2 s, the connectTimeout of the connection string");
+        await locks.UntilRefusedAsync("ConfigureClient did not complete within 0.2 s, the connectTimeout of the connection string");
     }
 
     [Theory]
@@ -95,7 +97,8 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
 
         await locks.LockAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:wake:forced")).Items[1].Number == 1, "it has subscribed without the prefix");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:wake:forced"))
+            .Items[1].Number == 1, "it has subscribed without the prefix");
     }
 
     [Fact]
@@ -103,7 +106,8 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "right" });
         var password = "expired";
-        await using var connection = Clients.Connect(server.Endpoint, new ClientCredentials(PasswordFile: null, Clients.Configuring(client => client.Password = Volatile.Read(ref password))));
+        await using var connection = Clients.Connect(
+            server.Endpoint, new ClientCredentials(PasswordFile: null, Clients.Configuring(client => client.Password = Volatile.Read(ref password))));
         (await connection.OpenAsync()).IsConnected.ShouldBeFalse();
 
         Volatile.Write(ref password, "right");
@@ -111,7 +115,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(() => connection.Current!.IsConnected, "a client has logged in");
     }
 
-    /// <summary>Microsoft.Azure.StackExchangeRedis works in this way.</summary>
+    /// <summary>Simulates how Microsoft.Azure.StackExchangeRedis renews its access tokens.</summary>
     [Fact]
     public async Task Defaults_that_supply_the_token_get_every_client_and_can_log_it_in_again()
     {
@@ -130,9 +134,11 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         await locks.LockAsync();
     }
 
-    private RedisLockProvider Open(Func<ConfigurationOptions, CancellationToken, Task> configure, TimeSpan? deadline = null, string settings = "") => Providers.Open(
+    private RedisLockProvider Open(Func<ConfigurationOptions, CancellationToken, Task> configure, TimeSpan? deadline = null, string settings = "") =>
+        Providers.Open(
         redis.Server.ConnectionString + settings,
-        options => (options.KeyPrefix, options.ConfigureClient, options.OperationDeadline) = (Providers.NewPrefix(), configure, deadline ?? Clients.LongDeadline));
+        options =>
+            (options.KeyPrefix, options.ConfigureClient, options.OperationDeadline) = (Providers.NewPrefix(), configure, deadline ?? Clients.LongDeadline));
 
     private sealed class TokenDefaults(RotatingPassword password) : DefaultOptionsProvider
     {

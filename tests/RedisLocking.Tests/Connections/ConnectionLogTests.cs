@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>What an operator reads of connections.</summary>
+/// <summary>Tests the log messages about connections.</summary>
 [Tier.System]
 public sealed class ConnectionLogTests
 {
@@ -29,7 +29,8 @@ public sealed class ConnectionLogTests
             using var locks = new RedisLockProvider(
                 new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log);
             await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "it is connected for messages too");
+            await Eventually.BecomesTrueAsync(
+                async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "it is connected for messages too");
             if (meanwhile is not null)
                 await meanwhile();
         }

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A server that can evict a held lock is named in the log and to health checks.</summary>
+/// <summary>Verifies that a server that can evict a held lock is reported in the log and in health checks.</summary>
 [Tier.Redis]
 public sealed class EvictionWarningTests : IDisposable
 {
@@ -28,9 +28,15 @@ public sealed class EvictionWarningTests : IDisposable
             await locks.LockAsync();
 
             if (warns)
-                (await UntilWarnedAsync(locks)).ShouldBe($"Redis has the maxmemory-policy {policy} at {server.Endpoint}. When its memory is full, it can evict a lock that is held, and grant it to a second holder. {Cure}");
+            {
+                (await UntilWarnedAsync(locks)).ShouldBe(
+                    $"Redis has the maxmemory-policy {policy} at {server.Endpoint}. "
+                    + $"When its memory is full, it can evict a lock that is held, and grant it to a second holder. {Cure}");
+            }
             else
+            {
                 (await WarningOfAsync(locks)).ShouldBeNull();
+            }
         }
 
         _log.Count(Cure).ShouldBe(warns ? 1 : 0);

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>
-/// Puts a client into the state that it reaches by a race, when it makes a connection while the one before it is still ending
-/// (<c>PhysicalBridge.OnDisconnected</c>): it says that it is connected, and has no connection.
+/// Puts a client into the state that results from a race, when it opens a connection while the previous one is still closing
+/// (<c>PhysicalBridge.OnDisconnected</c>). The client then reports that it's connected, but has no connection.
 /// </summary>
 internal static class ForgetfulClient
 {
@@ -21,7 +21,7 @@ internal static class ForgetfulClient
 
         client.IsConnected.ShouldBeTrue();
         var ping = await Should.ThrowAsync<Exception>(() => client.GetDatabase().PingAsync());
-        (ping is RedisConnectionException or TaskCanceledException).ShouldBeTrue(ping.ToString()); // The latter is that of client 2.x.
+        (ping is RedisConnectionException or TaskCanceledException).ShouldBeTrue(ping.ToString()); // Client 2.x cancels the call.
     }
 
     private static object Of(object owner, string field) => owner.GetType().GetField(field, Hidden)!.GetValue(owner)!;

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>Redis may have only an IPv6 address, as in some Kubernetes clusters.</summary>
+/// <summary>Tests a Redis server with an IPv6 address, as in some Kubernetes clusters.</summary>
 [Tier.System] // A container with a mapped port has no IPv6.
 public sealed class IPv6Tests
 {

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A failover behind one DNS name: only new connections reach the new primary.</summary>
+/// <summary>Tests a failover behind one DNS name, after which only new connections reach the new primary.</summary>
 [Tier.System]
 public sealed class OneNameFailoverTests : IAsyncLifetime
 {
@@ -18,7 +18,8 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     public async Task The_first_call_of_an_idle_provider_is_granted_and_no_connection_stays_with_the_former_primary()
     {
         using var log = new RecordedLog(LogLevel.Information);
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _redis.Name.Endpoint, OperationDeadline = Clients.LongDeadline }, loggerFactory: log);
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = _redis.Name.Endpoint, OperationDeadline = Clients.LongDeadline }, loggerFactory: log);
         await locks.LockAsync();
 
         await _redis.FailoverAsync();
@@ -41,7 +42,8 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
 
         var expiry = await ExpiryAsync();
         await Eventually.BecomesTrueAsync(async () => await ExpiryAsync() > expiry + 1000, "the lease is renewed on the new primary");
-        await Eventually.BecomesTrueAsync(async () => (await _redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both have subscribed there");
+        await Eventually.BecomesTrueAsync(
+            async () => (await _redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both have subscribed there");
         waiting.IsCompleted.ShouldBeFalse();
         (await held.ReleaseAsync()).ShouldBeTrue();
         (await waiting.WithPatience()).FencingToken.ShouldBeGreaterThan(held.FencingToken);
@@ -58,12 +60,12 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await _redis.SwapRolesAsync();
         await _redis.Former.CliAsync("CLIENT", "KILL", "TYPE", "normal");
         await _redis.Former.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-        await locks.UntilRefusedAsync("only a replica answers");
+        await locks.UntilRefusedAsync("only a replica responds");
         _redis.Name.ServerPort = _redis.Next.Port;
 
-        // The search goes on without further calls.
+        // The search continues without further calls.
         await Eventually.BecomesTrueAsync(async () => (await _redis.Former.OurConnectionsAsync()).Length == 0, "the former primary has no connection left");
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks are granted");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
 
     [Fact]
@@ -79,7 +81,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
 
         _redis.Name.ServerPort = _redis.Next.Port;
 
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks are granted");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
 
     [Fact]
@@ -104,7 +106,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await using var candidate = Open();
         await using var leadership = await candidate.Election("e").CampaignAsync("new");
 
-        // The client itself would ask for the role after a minute.
+        // The client itself would check the role only after a minute.
         (await changes.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(40))).ShouldBeTrue();
         changes.Current.Leader!.Value.ShouldBe("new");
     }

@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>The password changes while the provider runs, and the server closes the connections of the old one.</summary>
+/// <summary>Tests a password that changes while the provider runs. The server closes the connections that used the old password.</summary>
 [Tier.System]
 public sealed class RotatingPasswordTests : IAsyncLifetime
 {
@@ -29,7 +29,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         return _server.DisposeAsync();
     }
 
-    /// <summary>With <c>ROTATION_SECONDS=10</c>, each of the passwords stays for that long.</summary>
+    /// <summary>Set <c>ROTATION_SECONDS</c> to change how long each password remains valid.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -58,30 +58,33 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     public async Task A_refused_login_is_named_in_the_error_and_in_the_log_until_the_file_has_the_new_password()
     {
         using var log = new RecordedLog(LogLevel.Debug);
-        var options = new RedisLockOptions { ConnectionString = ConnectionString, PasswordFile = _password.FilePath, OperationDeadline = TimeSpan.FromMilliseconds(500) };
+        var options =
+            new RedisLockOptions { ConnectionString = ConnectionString, PasswordFile = _password.FilePath, OperationDeadline = TimeSpan.FromMilliseconds(500) };
         await using var locks = new RedisLockProvider(options, loggerFactory: log);
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
 
         await _password.ExpireAsync();
 
-        await locks.UntilRefusedAsync($"Redis refused the login, because the user or the password from PasswordFile '{_password.FilePath}' is missing, wrong or expired");
-        await Eventually.BecomesTrueAsync(() => log.Count("A new Redis client could not connect") > 0, "the refusal is logged");
+        await locks.UntilRefusedAsync(
+            $"Redis rejected the login, because the user or the password from PasswordFile '{_password.FilePath}' is missing, wrong or expired");
+        await Eventually.BecomesTrueAsync(() => log.Count("A new Redis client could not connect") > 0, "the rejection is logged");
         File.Delete(_password.FilePath);
         await locks.UntilRefusedAsync($"PasswordFile cannot be used: the file '{_password.FilePath}' does not exist");
         await _password.RotateAsync();
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks are granted again");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
         log.Count("pass,word").ShouldBe(0);
     }
 
     [Fact]
     public async Task A_refused_password_of_the_connection_string_is_named_too()
     {
-        await using var locks = Providers.Open($"{ConnectionString},password=\"{_password.Current}\"", options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
+        await using var locks = Providers.Open(
+            $"{ConnectionString},password=\"{_password.Current}\"", options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
 
         await _password.RotateAsync();
 
-        await locks.UntilRefusedAsync("Redis refused the login, because the user or the password from the connection string");
+        await locks.UntilRefusedAsync("Redis rejected the login, because the user or the password from the connection string");
     }
 
     [Fact]
@@ -103,11 +106,13 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     [Fact]
     public async Task The_client_that_waits_for_replicas_gets_the_password()
     {
-        await using var replica = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{_server.Port}", "--masterauth", Closed.Password!] });
+        await using var replica = await RedisServer.StartAsync(
+            new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{_server.Port}", "--masterauth", Closed.Password!] });
         await _server.CliAsync("CONFIG", "SET", "repl-diskless-sync-delay", "0");
         await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "the replica follows");
         await using var locks = Providers.Open(ConnectionString, options =>
-            (options.PasswordFile, options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) = (_password.FilePath, 1, TimeSpan.FromSeconds(10), Clients.LongDeadline));
+            (options.PasswordFile, options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) =
+                (_password.FilePath, 1, TimeSpan.FromSeconds(10), Clients.LongDeadline));
         await locks.LockAsync();
 
         await RotateAsync(_password, _server);
@@ -118,7 +123,8 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     [Fact]
     public async Task The_client_for_messages_beside_an_applications_client_gets_the_password()
     {
-        await using var application = await ConnectionMultiplexer.ConnectAsync($"{_server.Endpoint},user=default,password={Closed.Password},channelPrefix=shop:");
+        await using var application = await ConnectionMultiplexer.ConnectAsync(
+            $"{_server.Endpoint},user=default,password={Closed.Password},channelPrefix=shop:");
         await using var locks = new RedisLockProvider(application, new RedisLockOptions
         {
             OperationDeadline = Clients.LongDeadline,
@@ -132,7 +138,8 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await UntilSubscribedAsync();
 
         Task UntilSubscribedAsync() => Eventually.BecomesTrueAsync(
-            async () => (await _server.CliAsync("CLIENT", "LIST", "TYPE", "pubsub")).Text!.Contains($" user={RotatingPassword.User} ", StringComparison.Ordinal), "it has subscribed as the user");
+            async () => (await _server.CliAsync("CLIENT", "LIST", "TYPE", "pubsub"))
+                .Text!.Contains($" user={RotatingPassword.User} ", StringComparison.Ordinal), "it has subscribed as the user");
     }
 
     [Fact]
@@ -152,7 +159,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
         await RotateAsync(password, servers);
 
-        // It needs an answer from every server.
+        // Initializing requires a reply from every server.
         await locks.InitializeAsync();
         await locks.LockAsync();
     }
@@ -162,7 +169,8 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     {
         await using var sentinel = await RedisServer.StartAsync(Closed with
         {
-            SentinelConfiguration = [$"requirepass \"{Closed.Password}\"", $"sentinel monitor locking 127.0.0.1 {_server.Port} 1", $"sentinel auth-pass locking \"{Closed.Password}\""],
+            SentinelConfiguration = [$"requirepass \"{Closed.Password}\"",
+                $"sentinel monitor locking 127.0.0.1 {_server.Port} 1", $"sentinel auth-pass locking \"{Closed.Password}\""],
         });
         using var password = await RotatingPassword.CreateAsync(_server, sentinel);
         await using var locks = Providers.Open($"{sentinel.Endpoint},serviceName=locking,user={RotatingPassword.User}", options =>
@@ -170,15 +178,16 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
 
         await password.ExpireAsync();
-        await locks.UntilRefusedAsync("refused the login");
+        await locks.UntilRefusedAsync("rejected the login");
         await password.RotateAsync();
 
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks are granted again");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
     }
 
-    private static Func<ConfigurationOptions, CancellationToken, Task> From(RotatingPassword password) => Clients.Configuring(client => client.Password = password.Current);
+    private static Func<ConfigurationOptions, CancellationToken, Task> From(RotatingPassword password) =>
+        Clients.Configuring(client => client.Password = password.Current);
 
-    // A call that is sent before the client has noticed its closed connection may have run, and so fails.
+    // Waits for a reconnect, because a call that is sent before the client detects its closed connection might have run, and therefore fails.
     private static async Task RotateAsync(RotatingPassword password, params RedisServer[] servers)
     {
         await password.RotateAsync();

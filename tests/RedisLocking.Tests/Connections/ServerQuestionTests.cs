@@ -4,7 +4,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A missing answer makes a client suspected, and can replace the spare one while renewals need it.</summary>
+/// <summary>Tests query timeouts. A false timeout could cause the spare client to be replaced while renewals need it.</summary>
 [Tier.Unit]
 public sealed class ServerQuestionTests
 {
@@ -14,7 +14,8 @@ public sealed class ServerQuestionTests
     [Fact]
     public async Task An_answer_counts_although_a_starved_pool_runs_its_timeout_first()
     {
-        var timeout = _call.Task.ContinueWith(_ => _time.Advance(ServerQuestion.AnswerTimeout), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        var timeout = _call.Task.ContinueWith(
+            _ => _time.Advance(ServerQuestion.AnswerTimeout), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         var asking = AskAsync();
 
         _call.SetResult("PONG");
@@ -33,5 +34,6 @@ public sealed class ServerQuestionTests
         (await asking).Failure.ShouldBeOfType<TimeoutException>();
     }
 
-    private Task<(string? Answer, Exception? Failure)> AskAsync() => ServerQuestion.AskAsync(() => _call.Task, new MonotonicClock(_time), CancellationToken.None);
+    private Task<(string? Answer, Exception? Failure)> AskAsync() =>
+        ServerQuestion.AskAsync(() => _call.Task, new MonotonicClock(_time), CancellationToken.None);
 }

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A client that does not come back although its server can be reached.</summary>
+/// <summary>Tests clients that don't recover even though their server is reachable.</summary>
 [Tier.System]
 public sealed class StuckClientTests
 {
@@ -30,7 +30,8 @@ public sealed class StuckClientTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
-        await using var locks = Providers.Open(network.Endpoint, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromMinutes(2), TimeSpan.FromSeconds(5)));
+        await using var locks = Providers.Open(
+            network.Endpoint, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromMinutes(2), TimeSpan.FromSeconds(5)));
         var held = await locks.Mutex("held").AcquireAsync(TimeSpan.FromSeconds(30));
 
         network.FreezeConnections();
@@ -52,7 +53,8 @@ public sealed class StuckClientTests
         await server.RestartAsync();
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync("after"), "the server is reached again", TimeSpan.FromMinutes(1));
-        await Eventually.BecomesTrueAsync(async () => await ConnectionsAsync(server) == 3, "one connection for calls, one for messages and one for renewals are left", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(async () => await ConnectionsAsync(server) == 3,
+            "one connection for calls, one for messages and one for renewals are left", TimeSpan.FromMinutes(1));
         (await locks.CanLockAsync("later")).ShouldBeTrue();
     }
 
@@ -87,7 +89,7 @@ public sealed class StuckClientTests
         heardOn.ShouldBe([stuck, next]);
     }
 
-    // Sentinels that have just been started may not answer at once.
+    // Newly started Sentinels might not respond immediately.
     private static async Task<IConnectionMultiplexer> OpenAsync(RedisConnection connection)
     {
         await Eventually.BecomesTrueAsync(
@@ -100,7 +102,7 @@ public sealed class StuckClientTests
         return connection.Current!;
     }
 
-    /// <summary>All but the one that asks.</summary>
+    /// <summary>Counts the server's connections, excluding the one that sends the query.</summary>
     private static async Task<int> ConnectionsAsync(RedisServer server) =>
         (await server.CliAsync("CLIENT", "LIST")).Text!.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length - 1;
 }

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>What a client of our own reads and writes through.</summary>
+/// <summary>Tests the stream through which the spare client reads and writes.</summary>
 [Tier.Unit]
 public sealed class ThreadedStreamTests : IAsyncLifetime
 {

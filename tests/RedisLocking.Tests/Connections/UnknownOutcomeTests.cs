@@ -10,7 +10,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A script has run, and the client cancels its call or throws what it never should.</summary>
+/// <summary>Tests calls whose script has run, but that the client then cancels or fails with an unexpected exception.</summary>
 [Tier.Redis]
 public sealed class UnknownOutcomeTests : LostReplyTestBase
 {

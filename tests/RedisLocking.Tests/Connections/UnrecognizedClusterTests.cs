@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>A Cluster that answers like Valkey 9: without <c>redis_mode</c> in <c>INFO</c>, and with several databases. The least client takes it for a single server.</summary>
+/// <summary>Simulates a Valkey 9 Cluster, which has multiple databases and no <c>redis_mode</c> in <c>INFO</c>. Client 2.x doesn't recognize it.</summary>
 [Tier.System]
 public sealed class UnrecognizedClusterTests : IAsyncLifetime
 {

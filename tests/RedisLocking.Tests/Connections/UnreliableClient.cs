@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>Wraps a client, so that a test decides what becomes of the answers to scripts.</summary>
+/// <summary>Wraps a client so that a test can change or fail the replies to scripts.</summary>
 public class UnreliableClient : DispatchProxy
 {
     private object _inner = null!;
@@ -23,7 +23,8 @@ public class UnreliableClient : DispatchProxy
     {
         var proxy = Create<T, UnreliableClient>();
         var wrapper = (UnreliableClient)(object)proxy;
-        (wrapper._inner, wrapper._change) = (inner, change);
+        wrapper._inner = inner;
+        wrapper._change = change;
         return proxy;
     }
 }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
 
-/// <summary>The logger and the metrics listener of an application. Both can be made to block or to throw.</summary>
+/// <summary>Simulates an application's logger and metrics listener. Both can be made to block or throw.</summary>
 internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
 {
     private readonly MeterListener _listener = new();
@@ -29,7 +29,7 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
 
     public RecordedLog Logged { get; } = new(LogLevel.Information);
 
-    /// <summary>Whether a thread is in the logger or the listener now.</summary>
+    /// <summary>Gets whether a thread is currently inside the logger or the listener.</summary>
     public bool IsBusy => Volatile.Read(ref _inside) > 0;
 
     public void Block() => _fault = (_blocked = new TaskCompletionSource()).Task;

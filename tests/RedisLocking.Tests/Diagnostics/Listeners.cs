@@ -1,5 +1,5 @@
 namespace RedisLocking.Tests.Diagnostics;
 
-/// <summary>Tests that listen to the activities of the whole process: whatever ran beside them would be traced too, and leave and ask for traces in Redis.</summary>
+/// <summary>Isolates tests that listen to all activities. Concurrent tests would also be traced, and would send additional Redis commands.</summary>
 [CollectionDefinition(nameof(Listeners), DisableParallelization = true)]
 public sealed class Listeners;

@@ -30,7 +30,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         await UntilTracedAsync(prefix, name);
         (await locks.Mutex(name).TryAcquireAsync()).ShouldBeNull();
         await lease.ReleaseAsync();
-        await Eventually.BecomesTrueAsync(() => spans.Count == 3, "the release has ended its span");
+        await Eventually.BecomesTrueAsync(() => spans.Count == 3, "the release span has stopped");
 
         spans.Select(span => (span.OperationName, span.Kind, span.GetTagItem("redislocking.result"))).ShouldBe([
             ("lock.acquire", ActivityKind.Client, "granted"),
@@ -76,7 +76,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         Activity.Current = null;
         await UntilTracedAsync(prefix, name);
         var next = second.Mutex(name).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:queue")).Number == 1, "somebody waits");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:queue")).Number == 1, "a caller is waiting");
         await lease.DisposeAsync();
         var granted = await next.WithPatience();
 
@@ -86,5 +86,6 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
     }
 
     private Task UntilTracedAsync(string prefix, string name) => Eventually.BecomesTrueAsync(
-        async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:trace")).Number == 1, "the holder, who does not wait for it, has left its trace");
+        async () =>
+            (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:trace")).Number == 1, "the trace context of the holder is stored");
 }

@@ -15,7 +15,8 @@ public sealed class LockMetricsTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _server = await RedisServer.StartAsync();
-        var options = new RedisLockOptions { ConnectionString = _server.ConnectionString, Ttl = TimeSpan.FromSeconds(3), OperationDeadline = TimeSpan.FromSeconds(8) };
+        var options =
+            new RedisLockOptions { ConnectionString = _server.ConnectionString, Ttl = TimeSpan.FromSeconds(3), OperationDeadline = TimeSpan.FromSeconds(8) };
         _locks = new RedisLockProvider(options, meterFactory: _measured);
     }
 
@@ -71,7 +72,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
         await stopped.UntilLostAsync(TimeSpan.FromSeconds(20));
         _server.Resume();
 
-        // The holder is told first, and the loss counted then.
+        // The holder is notified before the loss is counted.
         await Eventually.BecomesTrueAsync(() => _measured.Tags("redislocking.leases.lost").Length == 3, "all three losses were counted");
         foreach (var reason in new[] { "refused", "max_hold", "expired" })
             _measured.Sum("redislocking.leases.lost", $"{Mutex} redislocking.reason={reason}").ShouldBe(1, reason);
@@ -91,7 +92,8 @@ public sealed class LockMetricsTests : IAsyncLifetime
         await lease.RenewAsync();
         await lease.ReleaseAsync();
         await _server.KillAsync();
-        await Task.WhenAll(Should.ThrowAsync<LockUnavailableException>(() => lease.RenewAsync().AsTask()), Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().AsTask()));
+        await Task.WhenAll(Should.ThrowAsync<LockUnavailableException>(() => lease.RenewAsync().AsTask()),
+            Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().AsTask()));
 
         foreach (var result in new[] { "renewed", "refused", "unavailable" })
             _measured.Sum("redislocking.renewals", $"{Read} redislocking.result={result}").ShouldBe(1, result);

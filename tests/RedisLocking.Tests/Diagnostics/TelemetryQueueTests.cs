@@ -42,7 +42,7 @@ public sealed class TelemetryQueueTests : IDisposable
         _application.Measured.Count("redislocking.hold.duration", "redislocking.lock.kind=mutex").ShouldBeInRange(1, TelemetryQueue.Capacity);
     }
 
-    /// <summary>Writes one item that blocks the application, and then more than the queue takes.</summary>
+    /// <summary>Writes one item that blocks the application, and then more items than the queue can hold.</summary>
     private async Task OverfillAsync(Action<int> write, int by)
     {
         _application.Block();

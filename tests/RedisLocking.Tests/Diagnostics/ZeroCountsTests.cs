@@ -36,7 +36,7 @@ public sealed class ZeroCountsTests(RedisServerFixture redis)
         ? $"redislocking.lock.kind={kind}"
         : string.Join(' ', new[] { $"redislocking.lock.kind={kind}", $"redislocking.{tag}={value}" }.Order(StringComparer.Ordinal));
 
-    // As an exporter does before it reads its sums.
+    // Collects the observable instruments, as an exporter does before it reads its sums.
     private static void Collect(IMeterFactory factory)
     {
         using var listener = new MeterListener();
