@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests;
 
-/// <summary>A job with an open occurrence, or an elected service, is registered before a service that is slow to start and to stop.</summary>
+/// <summary>Tests a job with an incomplete occurrence, or an elected service, that is registered before a service that starts and stops slowly.</summary>
 [Tier.Unit]
 public sealed class ApplicationLifetimeTests : IDisposable
 {
@@ -91,7 +91,7 @@ public sealed class ApplicationLifetimeTests : IDisposable
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(5));
 
-        _log.Lines.ShouldHaveSingleItem().ShouldContain("Work, which runs on the leader of 'work', still runs 00:00:05 after its cancellation");
+        _log.Lines.ShouldHaveSingleItem().ShouldContain("Work, which runs on the leader of 'work', is still running 00:00:05 after its cancellation");
         _work.Ignores.SetResult();
         await stopping.WithPatience();
     }
@@ -118,7 +118,7 @@ public sealed class ApplicationLifetimeTests : IDisposable
 
     private sealed class Work : ICronJob, ILeaderElectedService
     {
-        /// <summary>Gets whether the application had started.</summary>
+        /// <summary>Gets a signal that is set when the work starts. Its result indicates whether the application had started.</summary>
         public TaskCompletionSource<bool> Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public CancellationToken Started { get; set; }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Hosting.Tests;
 
-/// <summary>A service that says when it runs, and ends as the test says.</summary>
+/// <summary>An elected service that records its runs, and whose work the test controls.</summary>
 internal sealed class BillingRun : ILeaderElectedService
 {
     private int _runs;
@@ -11,12 +11,13 @@ internal sealed class BillingRun : ILeaderElectedService
 
     public ILeadership? Leadership { get; private set; }
 
-    /// <summary>What it does besides waiting for its cancellation.</summary>
+    /// <summary>Gets or sets the work of the service. By default, it waits for its cancellation.</summary>
     public Func<CancellationToken, Task> Work { get; set; } = cancellationToken => Task.Delay(Timeout.Infinite, cancellationToken);
 
     public async Task ExecuteAsync(ILeadership leadership, CancellationToken cancellationToken)
     {
-        (Leadership, IsRunning) = (leadership, true);
+        Leadership = leadership;
+        IsRunning = true;
         Interlocked.Increment(ref _runs);
         try
         {

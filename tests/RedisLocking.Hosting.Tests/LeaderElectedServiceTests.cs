@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests;
 
-/// <summary>A service that runs on the leader only, over servers that share their locks.</summary>
+/// <summary>Tests a leader-elected service on multiple hosts that share a lock provider.</summary>
 [Tier.Unit]
 public sealed class LeaderElectedServiceTests : IAsyncDisposable
 {

@@ -13,12 +13,12 @@ public sealed class RegistrationTests
         await using var locks = new InMemoryLockProvider();
         await using var server = new Server(locks, "server-1", TimeProvider.System);
         var checks = server.Services.GetRequiredService<HealthCheckService>();
-        (await LeaderAsync()).ShouldBe((HealthStatus.Unhealthy, "This server does not lead 'billing'."));
+        (await LeaderAsync()).ShouldBe((HealthStatus.Unhealthy, "This instance does not lead 'billing'."));
 
         await server.StartAsync();
         await Eventually.BecomesTrueAsync(() => server.Run.IsRunning, "the server led");
 
-        (await LeaderAsync()).ShouldBe((HealthStatus.Healthy, "This server leads 'billing'."));
+        (await LeaderAsync()).ShouldBe((HealthStatus.Healthy, "This instance leads 'billing'."));
 
         async Task<(HealthStatus, string?)> LeaderAsync()
         {
@@ -42,12 +42,14 @@ public sealed class RegistrationTests
 
     [Fact]
     public void AddLeaderElectedService_OneElectionTwice_IsRefused() =>
-        Should.Throw<ArgumentException>(() => new ServiceCollection().AddLeaderElectedService<BillingRun>("billing").AddLeaderElectedService<BillingRun>("billing"))
+        Should.Throw<ArgumentException>(
+            () => new ServiceCollection().AddLeaderElectedService<BillingRun>("billing").AddLeaderElectedService<BillingRun>("billing"))
             .Message.ShouldContain("Election 'billing' already has a service");
 
     [Fact]
     public void AddLeaderElectedService_ValueTooLong_IsRefusedAtOnce() =>
-        Should.Throw<ArgumentException>(() => new ServiceCollection().AddLeaderElectedService<BillingRun>("billing", options => options.Value = new string('x', 65_537)))
+        Should.Throw<ArgumentException>(
+            () => new ServiceCollection().AddLeaderElectedService<BillingRun>("billing", options => options.Value = new string('x', 65_537)))
             .Message.ShouldContain("65,536 bytes");
 
     [Fact]
@@ -55,11 +57,13 @@ public sealed class RegistrationTests
     {
         await using var locks = new InMemoryLockProvider();
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddKeyedSingleton<ILockProvider>("other", locks).AddLeaderElectedService<BillingRun>("billing", options => options.ProviderKey = "other");
+        builder.Services.AddKeyedSingleton<ILockProvider>("other", locks)
+            .AddLeaderElectedService<BillingRun>("billing", options => options.ProviderKey = "other");
         using var host = builder.Build();
         await host.StartAsync(CancellationToken.None);
 
-        await Eventually.BecomesTrueAsync(async () => await locks.Election("billing").GetLeaderAsync() is { } leader && leader.Value == Environment.MachineName, "the server led");
+        await Eventually.BecomesTrueAsync(
+            async () => await locks.Election("billing").GetLeaderAsync() is { } leader && leader.Value == Environment.MachineName, "the server led");
         await host.StopAsync(CancellationToken.None);
         (await locks.Election("billing").GetLeaderAsync()).ShouldBeNull();
     }

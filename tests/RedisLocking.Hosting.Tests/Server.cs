@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Hosting.Tests;
 
-/// <summary>One of several servers of an application: a host with one leader-elected service, over locks that all of them share.</summary>
+/// <summary>Represents one application instance: a host with one leader-elected service, on a lock provider that all instances share.</summary>
 internal sealed class Server : IAsyncDisposable
 {
     private readonly IHost _host;

@@ -2,7 +2,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>Three hosts are deployed again and again: with changed schedules, canaries, kills, outages and rollbacks, also to version 0.3.0.</summary>
+/// <summary>Repeatedly deploys three hosts with changed schedules, canaries, kills, outages and rollbacks, including to version 0.3.0.</summary>
 [Tier.Unit]
 public sealed class DeploymentTests
 {

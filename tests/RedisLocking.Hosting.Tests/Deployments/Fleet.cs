@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>Up to three hosts on one clock. Occurrences are due at whole minutes, and hosts start and stop at half minutes.</summary>
+/// <summary>Simulates up to three hosts on one clock. Occurrences are due at whole minutes, and hosts start and stop at half minutes.</summary>
 internal sealed class Fleet : IAsyncDisposable
 {
     private const string Name = "report";
@@ -19,7 +19,13 @@ internal sealed class Fleet : IAsyncDisposable
     private readonly Random _random;
     private int _fate;
 
-    public Fleet(MissedRuns rule, Random random) => (_locks, _rule, _random, Ledger) = (new TestLocks(_time), rule, random, new Ledger(rule));
+    public Fleet(MissedRuns rule, Random random)
+    {
+        _locks = new TestLocks(_time);
+        _rule = rule;
+        _random = random;
+        Ledger = new Ledger(rule);
+    }
 
     private enum Fate
     {
@@ -30,7 +36,7 @@ internal sealed class Fleet : IAsyncDisposable
 
     public Ledger Ledger { get; }
 
-    /// <summary>The number of runs whose host was killed or stopped.</summary>
+    /// <summary>Gets the number of runs whose host was killed or stopped.</summary>
     public int Interruptions { get; private set; }
 
     private Release[] Up => [.. _hosts.OfType<Host>().Select(host => host.Release)];
@@ -45,7 +51,7 @@ internal sealed class Fleet : IAsyncDisposable
         }
     }
 
-    /// <summary>One host gets another release, and is then taken away, while the others stay as they are.</summary>
+    /// <summary>Deploys a different release to one host and then removes that host. The other hosts are unchanged.</summary>
     public async Task TryOutAsync(Release release, int minutes)
     {
         await StopAsync(0);
@@ -65,7 +71,7 @@ internal sealed class Fleet : IAsyncDisposable
     {
         for (var minute = 0; minute < minutes; minute++)
         {
-            // The first run of this minute meets this fate, on whichever host wins it.
+            // This outcome applies to the first run of this minute, on whichever host acquires the lock.
             _fate = (int)(_random.Next(8) switch { 0 => Fate.Kill, 1 => Fate.Stop, _ => Fate.Complete });
             Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, Up);
             _time.Advance(HalfMinute);
@@ -108,7 +114,7 @@ internal sealed class Fleet : IAsyncDisposable
         _hosts[slot] = null;
     }
 
-    /// <summary>Returns when each host sleeps or has left.</summary>
+    /// <summary>Waits until each host is sleeping or has stopped.</summary>
     private async Task SettleAsync()
     {
         foreach (var host in _hosts.OfType<Host>().Where(host => host.Release.IsOld))

@@ -3,10 +3,10 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>The oracle: from the hosts that are up in each minute, it knows which occurrences must run and which may.</summary>
+/// <summary>The test oracle. From the hosts that are up in each minute, it determines which occurrences must run and which are allowed to.</summary>
 internal sealed class Ledger(MissedRuns rule)
 {
-    /// <summary>A host reads and corrects the record once a minute, so a schedule that has left can stand there for this long.</summary>
+    /// <summary>A host corrects the job record once a minute, so the record can contain a removed schedule for this long.</summary>
     private static readonly TimeSpan Trace = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentQueue<(DateTimeOffset Occurrence, Release By, bool IsComplete)> _runs = new();
@@ -17,7 +17,7 @@ internal sealed class Ledger(MissedRuns rule)
 
     public void Ran(DateTimeOffset occurrence, Release by, bool isComplete) => _runs.Enqueue((occurrence, by, isComplete));
 
-    /// <summary>Call it at each whole minute, before the hosts act.</summary>
+    /// <summary>Records the running hosts. Call this method at each whole minute, before the hosts act.</summary>
     public void OnMinute(DateTimeOffset now, IReadOnlyList<Release> up)
     {
         foreach (var release in up)
@@ -27,13 +27,13 @@ internal sealed class Ledger(MissedRuns rule)
         if (up.Any(release => release.Has(now)))
             _due.Add(now);
 
-        // An old host leaves no schedule in the record, so a new one must go by the last schedule that it finds there.
+        // An old host doesn't write its schedule to the record, so a new host must rely on the last recorded schedule.
         var recorded = Latest(static release => !release.IsOld);
         if (_due.Contains(now) || recorded.Length == 0 || recorded.Any(release => release.Has(now)))
             _allowed.Add(now);
     }
 
-    /// <summary>Call it before a host starts.</summary>
+    /// <summary>Records a deployment. Call this method before the host starts.</summary>
     public void OnStart(DateTimeOffset now, Release release, IReadOnlyList<Release> up)
     {
         if (!release.IsOld && Latest(static _ => true) is [var only] && only == release)

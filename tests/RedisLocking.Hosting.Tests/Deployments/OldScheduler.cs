@@ -3,7 +3,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>Acts as a host of version 0.3.0: it names no scheduler, takes over every open occurrence, and applies its schedule to the past.</summary>
+/// <summary>Simulates a version 0.3.0 host, which records no scheduler, resumes any incomplete occurrence, and applies its schedule retroactively.</summary>
 internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSchedule schedule, MissedRuns rule, TimeProvider time)
 {
     private readonly IJobRecords _records = JobRecords.From(locks);
@@ -28,6 +28,8 @@ internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSched
             return status.LastStarted;
 
         var first = schedule.After(status.LastStarted ?? (status.Registered < _started ? status.Registered.Value : _started));
-        return first > status.Now ? null : rule == MissedRuns.RunAll ? first : schedule.AtOrBefore(status.Now);
+        if (first > status.Now)
+            return null;
+        return rule == MissedRuns.RunAll ? first : schedule.AtOrBefore(status.Now);
     }
 }

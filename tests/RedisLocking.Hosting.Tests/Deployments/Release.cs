@@ -1,6 +1,6 @@
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>A version of the application, whose job is due when the minute of the hour leaves a remainder.</summary>
+/// <summary>Represents a version of the application, whose job is due when the minute modulo the divisor equals the remainder.</summary>
 /// <param name="Divisor">The minutes between two occurrences.</param>
 /// <param name="Remainder">The first minute.</param>
 /// <param name="IsOld">Whether it uses version 0.3.0 of the library.</param>

@@ -1,6 +1,6 @@
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>The clock of one host, which tells when the host has nothing to do until a timer fires.</summary>
+/// <summary>The clock of one host. It signals when the host is idle until a timer fires.</summary>
 internal sealed class SleepWatch(TimeProvider time) : TimeProvider
 {
     private volatile TaskCompletionSource _asleep = NewSignal();
@@ -15,7 +15,7 @@ internal sealed class SleepWatch(TimeProvider time) : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        // Only Task.Delay and Task.WaitAsync pass a task as the state. The other timers are reminders.
+        // Only Task.Delay and Task.WaitAsync pass a task as the state. The other timers only log warnings.
         if (state is not Task)
             return time.CreateTimer(callback, state, dueTime, period);
 

@@ -65,8 +65,8 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task A_wrong_option_for_all_jobs_stops_the_start()
     {
-        (await RefusalAsync(options => options.NamePrefix = new string('a', 2_000))).ShouldStartWith("JobSchedulerOptions.NamePrefix is wrong.");
-        (await RefusalAsync(options => options.Application = " ")).ShouldStartWith("JobSchedulerOptions.Application is wrong.");
+        (await RefusalAsync(options => options.NamePrefix = new string('a', 2_000))).ShouldStartWith("JobSchedulerOptions.NamePrefix is invalid.");
+        (await RefusalAsync(options => options.Application = " ")).ShouldStartWith("JobSchedulerOptions.Application is invalid.");
 
         async Task<string> RefusalAsync(Action<JobSchedulerOptions> all) =>
             (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, all: all))).Message;

@@ -24,13 +24,14 @@ public sealed partial class CronJobTests
 
         await UntilDueAsync(2, server);
         _runs.ShouldBe(["00:01 #1", "00:01 #2", "00:01 #3"]);
-        server.Log.Count("Job 'report' is given up for 2030-01-01 00:01:00Z, because 3 attempts failed").ShouldBe(1);
+        server.Log.Count("Job 'report' is abandoned for 2030-01-01 00:01:00Z, because 3 attempts failed").ShouldBe(1);
     }
 
     [Fact]
     public async Task A_server_that_stops_leaves_its_run_to_the_next_one_without_using_up_an_attempt()
     {
-        await using var old = await StartAsync((run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), Task.Delay(Timeout.Infinite, cancellationToken)));
+        await using var old = await StartAsync(
+            (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), Task.Delay(Timeout.Infinite, cancellationToken)));
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(30));
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
@@ -86,12 +87,13 @@ public sealed partial class CronJobTests
     public async Task Work_that_hangs_beyond_its_lease_does_not_stop_the_schedule()
     {
         var never = new TaskCompletionSource();
-        await using var server = await StartAsync((run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), run.Attempt == 1 ? never.Task : Task.CompletedTask));
+        await using var server = await StartAsync(
+            (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), run.Attempt == 1 ? never.Task : Task.CompletedTask));
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(30));
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
 
-        // The timers watch for a hang, for an ignored cancellation, and for the end of the work.
+        // The three timers detect a hang, an ignored cancellation, and the timeout for the work to stop.
         _locks.Lose("report");
         await _time.UntilArmedAsync(3);
         _time.Advance(TimeSpan.FromSeconds(30));
@@ -111,7 +113,8 @@ public sealed partial class CronJobTests
 
         await using var server = await StartAsync();
 
-        await Eventually.BecomesTrueAsync(() => server.Log.Count("has started 2030-01-31 00:00:00Z, but the store's clock says 2030-01-01") == 1, "the error is logged");
+        await Eventually.BecomesTrueAsync(
+            () => server.Log.Count("has started 2030-01-31 00:00:00Z, but the store's time is 2030-01-01") == 1, "the error is logged");
         server.ReadMetrics().ShouldHaveSingleItem().ShouldEndWith(" 0");
     }
 

@@ -22,7 +22,7 @@ public sealed partial class CronJobTests
 
         await UntilDueAsync(next, deployed);
         _runs.ShouldBe(["00:01 #1"]);
-        deployed.Log.Count($"was 1 * * * * (UTC), and is {cron} ({zone}) on this server").ShouldBe(1);
+        deployed.Log.Count($"was 1 * * * * (UTC), and is {cron} ({zone}) on this instance").ShouldBe(1);
     }
 
     [Theory]
@@ -71,7 +71,7 @@ public sealed partial class CronJobTests
         await using var again = await CronServer.StartAsync(_locks, _time, cron, Succeed);
 
         await Eventually.BecomesTrueAsync(() => _runs.Contains("00:40 #1"), "the server has caught up");
-        again.Log.Count("takes 2030-01-01 00:40:00Z for missed").ShouldBe(warnings);
+        again.Log.Count("treats 2030-01-01 00:40:00Z as missed").ShouldBe(warnings);
     }
 
     [Theory]
@@ -122,7 +122,7 @@ public sealed partial class CronJobTests
         var time = new SleepWatch(_time);
         await using var server = await CronServer.StartAsync(_locks, time, EachMinute, Succeed, options => options.Lease = new() { MinHold = 2.5 * Minute });
 
-        // The run of 00:01 keeps the mutex until 00:03:30. The server sleeps, or waits for it.
+        // The run of 00:01 holds the mutex until 00:03:30. Meanwhile, the instance sleeps or waits for the mutex.
         while (_time.GetUtcNow() < Midnight + (3.75 * Minute))
         {
             await Eventually.BecomesTrueAsync(
@@ -192,7 +192,7 @@ public sealed partial class CronJobTests
         error.Message.ShouldContain("If the expression is from AWS");
     }
 
-    /// <summary>A server runs the occurrence of 00:01 and stops. No server runs until 00:30:30.</summary>
+    /// <summary>Starts an instance that runs the 00:01 occurrence and stops, and then advances the clock to 00:30:30.</summary>
     private async Task RunUntilHalfPastAsync(string cron)
     {
         await using (var before = await CronServer.StartAsync(_locks, _time, cron, Succeed))

@@ -11,11 +11,11 @@ public sealed partial class CronJobTests
         await using var server = await StartRunAsync("1,4 * * * *", (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
 
         _time.Advance(2 * Minute);
-        server.Log.Count("holds up").ShouldBe(0);
+        server.Log.Count("and delays").ShouldBe(0);
         _time.Advance(9 * Minute);
 
-        server.Log.Count("for 2030-01-01 00:01:00Z has lasted 00:03:00, and holds up the occurrences from 2030-01-01 00:04:00Z").ShouldBe(1);
-        server.Log.Count("holds up").ShouldBe(2);
+        server.Log.Count("for 2030-01-01 00:01:00Z has lasted 00:03:00, and delays the occurrences from 2030-01-01 00:04:00Z").ShouldBe(1);
+        server.Log.Count("and delays").ShouldBe(2);
     }
 
     [Fact]
@@ -30,8 +30,8 @@ public sealed partial class CronJobTests
         end.SetResult();
         await server.StopAsync();
 
-        server.Log.Count("goes on 00:00:05 after its cancellation").ShouldBe(1);
-        server.Log.Count("has returned after its cancellation, so it counts as complete").ShouldBe(1);
+        server.Log.Count("is still running 00:00:05 after its cancellation").ShouldBe(1);
+        server.Log.Count("has returned after its cancellation, so it is recorded as complete").ShouldBe(1);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed partial class CronJobTests
         server.Log.Count("with a delay of 00:10:00, although MissedRuns is Skip").ShouldBe(1);
     }
 
-    /// <summary>Returns a server whose run for 00:01 has begun.</summary>
+    /// <summary>Returns an instance whose run for 00:01 has started.</summary>
     private async Task<CronServer> StartRunAsync(string cron, Func<JobRun, CancellationToken, Task> work)
     {
         var server = await CronServer.StartAsync(

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>Cron jobs on several hosts, on a clock that the tests move. It begins at 00:00:30.</summary>
+/// <summary>Tests cron jobs on multiple hosts with a fake clock, which starts at 00:00:30.</summary>
 [Tier.Unit]
 public sealed partial class CronJobTests : IDisposable
 {
@@ -103,7 +103,8 @@ public sealed partial class CronJobTests : IDisposable
         _runs.ShouldBe(expected);
     }
 
-    private Task<CronServer> StartAsync(Func<JobRun, CancellationToken, Task>? work = null) => CronServer.StartAsync(_locks, _time, EachMinute, work ?? Succeed);
+    private Task<CronServer> StartAsync(Func<JobRun, CancellationToken, Task>? work = null) =>
+        CronServer.StartAsync(_locks, _time, EachMinute, work ?? Succeed);
 
     private Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.FromResult(Record(run));
 
@@ -114,11 +115,11 @@ public sealed partial class CronJobTests : IDisposable
         return text;
     }
 
-    /// <summary>Returns when the servers sleep until this minute.</summary>
+    /// <summary>Waits until all instances are sleeping until the specified minute.</summary>
     private async Task UntilDueAsync(int minute, params CronServer[] servers)
     {
         var due = string.Create(CultureInfo.InvariantCulture, $"next due at {Midnight.AddMinutes(minute):u}");
-        await Eventually.BecomesTrueAsync(() => servers.All(server => server.Log.Count(due) == 1), $"all servers say '{due}'");
+        await Eventually.BecomesTrueAsync(() => servers.All(server => server.Log.Count(due) == 1), $"all instances have logged '{due}'");
         if (servers.Length > 1)
             await _time.UntilArmedAsync(servers.Length);
     }

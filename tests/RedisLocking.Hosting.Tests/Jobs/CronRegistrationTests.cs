@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>A mistake stops the start with its reason.</summary>
+/// <summary>Verifies that an invalid job registration fails with a message that gives the reason.</summary>
 [Tier.Unit]
 public sealed class CronRegistrationTests
 {
@@ -14,11 +14,11 @@ public sealed class CronRegistrationTests
     [InlineData("", "UTC", "'' has 0 fields. Write five fields")]
     [InlineData("0 2 * *", "UTC", "has 4 fields")]
     [InlineData("0 0 2 * * ? 2030", "UTC", "has 7 fields")]
-    [InlineData("0 25 * * *", "UTC", "'0 25 * * *' is wrong (Hours: ")]
+    [InlineData("0 25 * * *", "UTC", "'0 25 * * *' is invalid (Hours: ")]
     [InlineData("H 2 * * *", "UTC", "H is not supported")]
-    [InlineData("@nightly", "UTC", "'@nightly' is wrong")]
-    [InlineData("0 2 30 2 *", "UTC", "names a day that does not exist")]
-    [InlineData("0 2 * * *", "Europe/Berlim", "The time zone 'Europe/Berlim' is unknown here. Use an IANA name")]
+    [InlineData("@nightly", "UTC", "'@nightly' is invalid")]
+    [InlineData("0 2 30 2 *", "UTC", "specifies a day that does not exist")]
+    [InlineData("0 2 * * *", "Europe/Berlim", "The time zone 'Europe/Berlim' is unknown on this machine. Use an IANA name")]
     [InlineData("0 2 * * *", "", "The time zone '' is unknown")]
     public void A_wrong_expression_or_zone_is_refused(string cron, string zone, string reason)
     {
@@ -36,13 +36,14 @@ public sealed class CronRegistrationTests
         Refusal(options => options.RetryDelay = Timeout.InfiniteTimeSpan).ShouldContain("RetryDelay must be between 0 and 24 h");
         Refusal(options => options.MissedRuns = (MissedRuns)7).ShouldContain("MissedRuns must be");
 
-        static string Refusal(Action<CronJobOptions> configure) => Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily", configure)).Message;
+        static string Refusal(Action<CronJobOptions> configure) =>
+            Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily", configure)).Message;
     }
 
     [Fact]
     public void Two_jobs_cannot_share_a_name() =>
         Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily").AddCronJob<Report>("report", "@hourly"))
-            .Message.ShouldContain("There already is a job 'report'");
+            .Message.ShouldContain("A job named 'report' is already registered");
 
     [Fact]
     public async Task A_job_whose_service_is_missing_stops_the_start() =>
@@ -70,7 +71,8 @@ public sealed class CronRegistrationTests
 
     [Fact]
     public async Task A_missing_provider_stops_the_start() =>
-        (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily", options => options.ProviderKey = "other"))).ShouldContain(nameof(ILockProvider));
+        (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily", options => options.ProviderKey = "other")))
+            .ShouldContain(nameof(ILockProvider));
 
     private static async Task<string> StartAsync(Action<IServiceCollection> add)
     {

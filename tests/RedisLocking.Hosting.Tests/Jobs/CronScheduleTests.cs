@@ -13,7 +13,8 @@ public sealed class CronScheduleTests
     [InlineData("30 2 * * *", "2030-03-30 00:00Z", "03-30 01:30", "03-31 01:00", "04-01 00:30")]
     [InlineData("30 2 * * *", "2030-10-26 00:00Z", "10-26 00:30", "10-27 00:30", "10-28 01:30")]
     [InlineData("30 * * * *", "2030-10-26 23:00Z", "10-26 23:30", "10-27 00:30", "10-27 01:30")]
-    public async Task A_daily_job_runs_once_on_the_days_of_daylight_saving_time_and_an_hourly_job_each_hour(string cron, string start, params string[] expectedInUtc)
+    public async Task A_daily_job_runs_once_on_the_days_of_daylight_saving_time_and_an_hourly_job_each_hour(
+        string cron, string start, params string[] expectedInUtc)
     {
         var time = new TestSupport.ManualTime(Parse(start));
         await using var locks = new InMemoryLockProvider(timeProvider: time);
@@ -21,7 +22,7 @@ public sealed class CronScheduleTests
         var planner = new CronPlanner(new JobScheduler("Shop"), CronSchedule.Parse(cron, Berlin), MissedRuns.RunLatest);
         var job = locks.Job("report");
 
-        // It looks each minute, as a host does, so also in the hour that the clocks repeat.
+        // Check each minute like a host, including during the hour that the clocks repeat.
         for (; runs.Count < expectedInUtc.Length; time.Advance(TimeSpan.FromMinutes(1)))
         {
             var (occurrence, skipped) = planner.Next(await job.GetStatusAsync(), since: Parse(start));

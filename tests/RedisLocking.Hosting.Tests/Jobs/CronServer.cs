@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>One of several servers of an application: a host with the cron job "report", over locks that all of them share.</summary>
+/// <summary>Represents one application instance: a host with the cron job "report", on a lock provider that all instances share.</summary>
 internal sealed class CronServer : IAsyncDisposable
 {
     private readonly IHost _host;
@@ -33,17 +33,19 @@ internal sealed class CronServer : IAsyncDisposable
         return new CronServer(host);
     }
 
-    /// <summary>The metrics of this host, as "name unit tags value".</summary>
+    /// <summary>Returns the metrics of this host, each formatted as "meter name unit tags value".</summary>
     public IReadOnlyList<string> ReadMetrics()
     {
-        var (meters, values) = (_host.Services.GetRequiredService<IMeterFactory>(), new List<string>());
+        var meters = _host.Services.GetRequiredService<IMeterFactory>();
+        var values = new List<string>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
             if (instrument.Meter.Scope == meters)
                 listener.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => values.Add($"{instrument.Meter.Name} {instrument.Name} {instrument.Unit} {string.Join(',', tags.ToArray())} {value}"));
+        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) =>
+            values.Add($"{instrument.Meter.Name} {instrument.Name} {instrument.Unit} {string.Join(',', tags.ToArray())} {value}"));
         listener.Start();
         listener.RecordObservableInstruments();
         return values;

@@ -7,13 +7,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>Each completion that a script writes, as Redis reports it. A process that is killed could not report its own.</summary>
+/// <summary>Records each job completion through the MONITOR command, because a killed process can't report its own.</summary>
 internal sealed partial class RecordedCompletions : IDisposable
 {
     private readonly TcpClient _client = new();
     private readonly ConcurrentQueue<long> _occurrences = new();
 
-    /// <summary>In seconds since 1970, in the order of the writes.</summary>
+    /// <summary>Gets the completed occurrences as Unix times, in the order in which they were written.</summary>
     public IReadOnlyList<long> Occurrences => [.. _occurrences];
 
     public async Task WatchAsync(RedisServer server)

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>Schedules in every time zone, over two years.</summary>
+/// <summary>Compares schedules with independent calculations in every time zone, over two years.</summary>
 [Tier.Unit]
 public sealed class ScheduleOracleTests
 {
@@ -24,7 +24,7 @@ public sealed class ScheduleOracleTests
         changing.Count.ShouldBeGreaterThan(20, "the machine needs the package tzdata");
     }
 
-    /// <summary>Processes of 0.3.0 give the zone to Cronos, and must choose the same occurrences beside newer ones.</summary>
+    /// <summary>Version 0.3.0 passes the time zone to Cronos, and must select the same occurrences as newer processes.</summary>
     [Theory]
     [InlineData("Europe/Berlin")]
     [InlineData("America/New_York")]
@@ -46,10 +46,12 @@ public sealed class ScheduleOracleTests
 
     private static void Compare(MinuteWalk walk, PlainSchedule plain)
     {
-        var (schedule, expected, where) = (CronSchedule.Parse(plain.Expression, walk.Zone.Id), walk.Find(plain), $"{plain.Expression} in {walk.Zone.Id}");
+        var schedule = CronSchedule.Parse(plain.Expression, walk.Zone.Id);
+        var expected = walk.Find(plain);
+        var where = $"{plain.Expression} in {walk.Zone.Id}";
         FindDifference(schedule.Between(MinuteWalk.Start, MinuteWalk.End), expected).ShouldBeNull(where);
 
-        // A host asks at any moment, and not only at an occurrence.
+        // A host can query the schedule at any time, not only at an occurrence.
         DateTimeOffset[] sorted = [.. expected];
         foreach (var now in walk.Changes.SelectMany(change => Enumerable.Range(-15, 31).Select(step => change.AddSeconds(step * 599.5))))
         {

@@ -4,7 +4,7 @@ using RedisLocking.TestWorker;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>Three processes whose clocks are up to 2 minutes apart run 200 occurrences, while winners are killed and stopped.</summary>
+/// <summary>Runs 200 occurrences in three processes whose clocks differ by up to 2 minutes, while lock holders are killed and paused.</summary>
 [Tier.System]
 public sealed class ThreeServersTests
 {
@@ -12,8 +12,9 @@ public sealed class ThreeServersTests
 
     private readonly Lock _gate = new();
 
-    // By the number of the occurrence. The winner of 90 is killed, and the server that takes over is stopped.
-    private readonly List<(long Number, Fault Fault)> _faults = [(20, Fault.Kill), (50, Fault.Stop), (90, Fault.Kill), (90, Fault.Stop), (150, Fault.Stop), (180, Fault.Kill)];
+    // The faults by occurrence number. The process that runs 90 is killed, and the one that takes over is paused.
+    private readonly List<(long Number, Fault Fault)> _faults = [(20, Fault.Kill), (50, Fault.Stop),
+        (90, Fault.Kill), (90, Fault.Stop), (150, Fault.Stop), (180, Fault.Kill)];
     private readonly List<long> _runs = [];
 
     private enum Fault
@@ -23,8 +24,8 @@ public sealed class ThreeServersTests
         Stop,
     }
 
-    /// <param name="scheduler">What makes the calls: a cron job, or the process by its own clock.</param>
-    /// <param name="due">How many occurrences are due at the start by the clock of Redis, which is the slowest.</param>
+    /// <param name="scheduler">The source of the runs: a cron job, or a loop that uses the clock of the process.</param>
+    /// <param name="due">The number of occurrences that are initially due according to the Redis clock, which is the slowest.</param>
     [Theory]
     [InlineData("cron", 195)]
     [InlineData("own", 140)]
@@ -37,10 +38,12 @@ public sealed class ThreeServersTests
         await redis.CliAsync("HMSET", "locks:{report}:job", "started", Text(first - 1), "completed", Text(first - 1));
         await completions.WatchAsync(redis);
 
-        Task[] servers = [.. Enumerable.Range(0, 3).Select(minutes => ServeAsync(() => WorkerProcess.StartAsync(redis, "job", scheduler, Text(minutes * 60_000), Text(first)), first, end.Token))];
+        Task[] servers = [.. Enumerable.Range(0, 3)
+            .Select(minutes => ServeAsync(() => WorkerProcess.StartAsync(redis, "job", scheduler, Text(minutes * 60_000), Text(first)), first, end.Token))];
         try
         {
-            await Eventually.BecomesTrueAsync(() => completions.Occurrences.Contains(first + Count - 1) || servers.Any(server => server.IsFaulted), "the last occurrence is complete", TimeSpan.FromMinutes(3));
+            await Eventually.BecomesTrueAsync(() => completions.Occurrences.Contains(first + Count - 1) || servers.Any(server => server.IsFaulted),
+                "the last occurrence is complete", TimeSpan.FromMinutes(3));
         }
         finally
         {
