@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Analyzers.Tests.Docs;
 
-/// <summary>What the page calls wrong is reported under the id that it is shown for, and what it calls right is not.</summary>
+/// <summary>Verifies that each incorrect example in the docs produces its diagnostic, and that each correct example produces none.</summary>
 [Tier.Unit]
 public sealed partial class DocumentedMistakesTests
 {
@@ -22,7 +22,8 @@ public sealed partial class DocumentedMistakesTests
                 found.AddRange(await FindInProgramAsync(region));
 
             var id = region.Groups["id"].Value.ToUpperInvariant();
-            var inside = found.Where(diagnostic => diagnostic.Location.SourceSpan.Start >= region.Index && diagnostic.Location.SourceSpan.End <= region.Index + region.Length).ToList();
+            var inside = found.Where(diagnostic =>
+                diagnostic.Location.SourceSpan.Start >= region.Index && diagnostic.Location.SourceSpan.End <= region.Index + region.Length).ToList();
             if (region.Groups["kind"].Value == "wrong")
                 inside.Select(diagnostic => diagnostic.Id).Distinct().ShouldBe([id], region.Value);
             else
@@ -33,7 +34,7 @@ public sealed partial class DocumentedMistakesTests
         found.ShouldBeEmpty();
     }
 
-    // The rule looks at a whole executable, so the region is compiled alone. Blanks keep it at its position.
+    // RL0010 analyzes a whole executable, so the region is compiled separately. Padding preserves its position in the file.
     private static async Task<IReadOnlyList<Diagnostic>> FindInProgramAsync(Match region)
     {
         using var workspace = new AdhocWorkspace();

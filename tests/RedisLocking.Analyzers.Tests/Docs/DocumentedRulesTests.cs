@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Analyzers.Tests.Docs;
 
-/// <summary>The rules, the page that they link to and the files that list their releases say the same.</summary>
+/// <summary>Verifies that the rules, their documentation and the analyzer release files are consistent.</summary>
 [Tier.Unit]
 public sealed partial class DocumentedRulesTests
 {

@@ -8,7 +8,7 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace RedisLocking.Analyzers.Tests.Harness;
 
-/// <summary>Source that is compiled against the real packages, and what all of the analyzers say of it.</summary>
+/// <summary>Compiles source code against the real packages, and runs all analyzers on it.</summary>
 internal static class AnalyzedCode
 {
     private const string Usings =
@@ -35,7 +35,7 @@ internal static class AnalyzedCode
             .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!),
     ];
 
-    // The words would be there twice: the analyzers have files of the abstractions linked in.
+    // The analyzer assemblies are excluded, because they link source files of the abstractions and would duplicate their types.
     private static readonly ImmutableArray<MetadataReference> References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
@@ -47,7 +47,7 @@ internal static class AnalyzedCode
 
     public static Project MakeProject(AdhocWorkspace workspace, string source, bool nullable = true)
     {
-        // What is off by default is asked for.
+        // Enable the rules that are disabled by default.
         var asked = Rules.Where(rule => !rule.IsEnabledByDefault).ToImmutableDictionary(rule => rule.Id, _ => ReportDiagnostic.Info);
         var options = new CSharpCompilationOptions(
             OutputKind.DynamicallyLinkedLibrary,
@@ -62,9 +62,10 @@ internal static class AnalyzedCode
             .AddDocument("Application.cs", SourceText.From(source)).Project;
     }
 
-    public static Project AsExecutable(this Project project) => project.WithCompilationOptions(project.CompilationOptions!.WithOutputKind(OutputKind.ConsoleApplication));
+    public static Project AsExecutable(this Project project) =>
+        project.WithCompilationOptions(project.CompilationOptions!.WithOutputKind(OutputKind.ConsoleApplication));
 
-    /// <summary>What the analyzers say. Source that does not compile fails the test.</summary>
+    /// <summary>Returns the analyzer diagnostics. The test fails if the source code doesn't compile.</summary>
     public static async Task<IReadOnlyList<Diagnostic>> FindAsync(Project project)
     {
         var compilation = (await project.GetCompilationAsync())!;

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RedisLocking.Analyzers.Tests.Harness;
 
-/// <summary>Source with the diagnostics that are expected in it: <c>{|RL0003:one.AcquireAsync(wait)|}</c>.</summary>
+/// <summary>Represents source code with markup for its expected diagnostics, such as <c>{|RL0003:one.AcquireAsync(wait)|}</c>.</summary>
 internal sealed record MarkedCode(string Text, IReadOnlyList<string> Expected)
 {
     public static MarkedCode Read(string source)

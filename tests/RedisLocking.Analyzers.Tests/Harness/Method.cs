@@ -2,7 +2,7 @@ namespace RedisLocking.Analyzers.Tests.Harness;
 
 internal static class Method
 {
-    /// <summary>A class with an async method of these statements, which has a lock, a wait and a cancellation token.</summary>
+    /// <summary>Wraps the statements in an async method whose parameters are a lock, a wait time and a cancellation token.</summary>
     public static string With(string statements) =>
         "public static class Work\n{\n"
         + "    public static async Task RunAsync(IDistributedLock one, TimeSpan wait, CancellationToken ct)\n    {\n"

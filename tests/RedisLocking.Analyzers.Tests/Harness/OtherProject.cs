@@ -4,13 +4,13 @@ using Microsoft.CodeAnalysis.Emit;
 
 namespace RedisLocking.Analyzers.Tests.Harness;
 
-/// <summary>The forms in which the compiler gets a library.</summary>
+/// <summary>Specifies how a referenced library is passed to the compiler.</summary>
 public enum LibraryForm
 {
-    /// <summary>A project in an editor.</summary>
+    /// <summary>A project reference in an IDE.</summary>
     Source,
 
-    /// <summary>A project in a build.</summary>
+    /// <summary>A project reference in a command-line build.</summary>
     ReferenceAssembly,
 
     Package,

@@ -13,7 +13,7 @@ internal static class Verify
             .Select(type => (CodeFixProvider)Activator.CreateInstance(type)!),
     ];
 
-    /// <summary>The analyzers report what is marked, and nothing else.</summary>
+    /// <summary>Asserts that the analyzers report exactly the marked diagnostics.</summary>
     /// <returns>The messages.</returns>
     public static async Task<IReadOnlyList<string>> FoundAsync(string source, bool nullable = true, Func<Project, Project>? change = null)
     {
@@ -26,11 +26,11 @@ internal static class Verify
         return [.. found.Select(diagnostic => diagnostic.GetMessage(null))];
     }
 
-    /// <summary>The same for an executable. The source begins with its statements.</summary>
+    /// <summary>Asserts the marked diagnostics for an executable whose source code starts with top-level statements.</summary>
     public static Task<IReadOnlyList<string>> FoundInProgramAsync(string source, Func<Project, Project>? change = null) =>
         FoundAsync(source, change: project => (change?.Invoke(project) ?? project).AsExecutable());
 
-    /// <summary>The one thing that is reported is marked, and its fix makes this of it, where nothing of its kind is reported.</summary>
+    /// <summary>Asserts that the only diagnostic is the marked one, and that its code fix resolves it and produces the expected code.</summary>
     public static async Task FixedAsync(string source, string expected, bool nullable = true)
     {
         var marked = MarkedCode.Read(source);
@@ -47,7 +47,7 @@ internal static class Verify
         (await AnalyzedCode.FindAsync(changed)).ShouldNotContain(left => left.Id == diagnostic.Id);
     }
 
-    /// <summary>What is marked is reported, and no fix is offered for it.</summary>
+    /// <summary>Asserts that the marked diagnostic is reported, and that no code fix is offered for it.</summary>
     public static async Task NotFixedAsync(string source, bool nullable = true)
     {
         var marked = MarkedCode.Read(source);

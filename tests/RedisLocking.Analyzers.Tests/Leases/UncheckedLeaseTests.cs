@@ -26,7 +26,7 @@ public sealed class UncheckedLeaseTests
     {
         (await Verify.FoundAsync(Method.With(statements), nullable: false)).ShouldHaveSingleItem().ShouldContain("NullReferenceException");
 
-        // With them it is CS8602, once.
+        // With nullable warnings, only the compiler reports the problem, as CS8602.
         await Verify.FoundAsync(Method.With(Unmarked(statements)));
     }
 

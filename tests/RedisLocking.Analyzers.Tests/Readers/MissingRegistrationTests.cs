@@ -21,7 +21,8 @@ public sealed class MissingRegistrationTests
     [InlineData("""[{|RL0010:Locked("a")|}] public class Chat : Microsoft.AspNetCore.SignalR.Hub;""", ".AddEndpointLocking()")]
     public async Task An_endpoint_is_reported_until_it_has_its_registration(string source, string registration)
     {
-        (await Verify.FoundInProgramAsync(Program("", source))).ShouldHaveSingleItem().ShouldEndWith("on an endpoint; call builder.Services.AddEndpointLocking()");
+        (await Verify.FoundInProgramAsync(Program("", source))).ShouldHaveSingleItem()
+            .ShouldEndWith("on an endpoint; call builder.Services.AddEndpointLocking()");
         await Verify.FoundInProgramAsync(Program(registration, Unmarked(source)));
     }
 
@@ -46,13 +47,15 @@ public sealed class MissingRegistrationTests
 
     [Fact]
     public async Task The_misplaced_parenthesis_is_explained() =>
-        (await Verify.FoundInProgramAsync(Program(AddMediatR + ".AddLocking()", Request))).ShouldHaveSingleItem().ShouldEndWith("AddLocking() outside of AddMediatR(…) is only for endpoints");
+        (await Verify.FoundInProgramAsync(Program(AddMediatR + ".AddLocking()", Request)))
+            .ShouldHaveSingleItem().ShouldEndWith("AddLocking() outside of AddMediatR(…) is only for endpoints");
 
     [Fact]
     public async Task A_missing_package_is_named() =>
         (await Verify.FoundInProgramAsync(
             Program("", Lambda),
-            project => project.WithMetadataReferences(project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"))))
+            project => project.WithMetadataReferences(
+                project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"))))
         .ShouldHaveSingleItem().ShouldEndWith("of the package RedisLocking.AspNetCore");
 
     [Theory]
@@ -83,7 +86,8 @@ public sealed class MissingRegistrationTests
     [InlineData(LibraryForm.Package)]
     public Task A_library_may_have_the_registration(LibraryForm form) => Verify.FoundInProgramAsync(
         Program(".AddShop()", Unmarked(Lambda)),
-        project => project.WithLibrary(form, "public static class Shop { public static void AddShop(this IServiceCollection services) => services.AddEndpointLocking(); }"));
+        project => project.WithLibrary(
+            form, "public static class Shop { public static void AddShop(this IServiceCollection services) => services.AddEndpointLocking(); }"));
 
     [Fact]
     public Task A_package_that_does_not_use_RedisLocking_cannot_have_it() => Verify.FoundInProgramAsync(
@@ -97,7 +101,8 @@ public sealed class MissingRegistrationTests
         var project = AnalyzedCode.MakeProject(workspace, Program("", Unmarked(Lambda) + """[Locked("a")] record Pay;""")).AsExecutable();
         var model = (await project.Documents.Last().GetSemanticModelAsync())!;
 
-        var found = await model.Compilation.WithAnalyzers(AnalyzedCode.Analyzers).GetAnalyzerSemanticDiagnosticsAsync(model, filterSpan: null, CancellationToken.None);
+        var found = await model.Compilation.WithAnalyzers(AnalyzedCode.Analyzers)
+            .GetAnalyzerSemanticDiagnosticsAsync(model, filterSpan: null, CancellationToken.None);
 
         found.Select(diagnostic => diagnostic.Id).ShouldBe(["RL0009", "RL0010"], ignoreOrder: true);
     }

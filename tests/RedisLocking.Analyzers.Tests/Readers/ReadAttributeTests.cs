@@ -2,11 +2,12 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
-/// <summary>RL0009 is silent about every attribute that something may read.</summary>
+/// <summary>Verifies that RL0009 isn't reported for an attribute that some code might read.</summary>
 [Tier.Unit]
 public sealed class ReadAttributeTests
 {
-    private const string Start = "var builder = WebApplication.CreateBuilder(); builder.Services.AddEndpointLocking().AddMediatRLocking(); var app = builder.Build();";
+    private const string Start =
+        "var builder = WebApplication.CreateBuilder(); builder.Services.AddEndpointLocking().AddMediatRLocking(); var app = builder.Build();";
 
     [Theory]
     [InlineData("""app.MapPost("/", [Locked("a"), Idempotent] () => 1);""")]

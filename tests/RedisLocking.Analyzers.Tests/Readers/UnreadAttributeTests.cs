@@ -7,7 +7,7 @@ public sealed class UnreadAttributeTests
 {
     private const string Locked = """{|RL0009:Locked("a")|}""";
     private const string Idempotent = "{|RL0009:Idempotent|}";
-    private const string TakeLock = "take the lock in the method with locks.Mutex(name).RunAsync(…)";
+    private const string TakeLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
     private const string Handle = "public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask;";
     private const string Route = """Microsoft.AspNetCore.Components.Route("/pay")""";
     private const string Component = "Microsoft.AspNetCore.Components.ComponentBase";
@@ -32,7 +32,7 @@ public sealed class UnreadAttributeTests
         { $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}", AttributePlaces.Services, $"on a method of a hub; {TakeLock}" },
         { $"public class Orders : ControllerBase {{ [{Locked}, HttpPost] private void Pay() {{ }} }}", AttributePlaces.Services, "put it on the action" },
         { $"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Idempotent}] public void OnPost() {{ }} }}", AttributePlaces.Services, "put it on the class of the page" },
-        { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, "component; take the lock in the event handler" },
+        { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, "component; acquire the lock in the event handler" },
         { $"[{Locked}] class Pay : {Component};", AttributePlaces.Services, "on a component that is not a page" },
         { $"[{Route}] class Pay : {Component} {{ [{Locked}] void Click() {{ }} Action OnClick => Click; }}", AttributePlaces.Services, "on a method of a component" },
         { $"class Pay : FastEndpoints.BaseEndpoint {{ [{Locked}] public void HandleAsync() {{ }} }} {FastEndpoints}", AttributePlaces.Services, "put it on the class of the endpoint" },

@@ -24,7 +24,7 @@ public sealed class InnerTests
     [InlineData("OrderId")]
     public async Task A_property_that_is_never_a_request_is_reported(string type) =>
         (await Verify.FoundAsync($$"""[Locked(Inner = {|RL0002:nameof(Command)|})] record Wrapper({{type}}? Command) : IRequest; {{Types}}"""))
-            .ShouldHaveSingleItem().ShouldStartWith($"Inner of [Locked] names a {type}");
+            .ShouldHaveSingleItem().ShouldStartWith($"Inner of [Locked] refers to a {type}");
 
     [Theory]
     [InlineData("Pay")]
@@ -43,7 +43,7 @@ public sealed class InnerTests
             """
             [assembly: ReadsLockAttributes(AttributePlaces.Messages)]
             [Locked(Inner = {|RL0002:"command"|})] record Wrapper(object Command);
-            """)).ShouldHaveSingleItem().ShouldBe("Inner of [Locked] asks for 'command'; Wrapper has the property Command");
+            """)).ShouldHaveSingleItem().ShouldBe("Inner of [Locked] refers to 'command'; Wrapper has the property Command");
 
     [Fact]
     public Task An_abstract_wrapper_is_checked_with_each_derived_type() => Verify.FoundAsync(

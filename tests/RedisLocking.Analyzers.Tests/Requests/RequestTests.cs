@@ -6,11 +6,11 @@ namespace RedisLocking.Analyzers.Tests.Requests;
 public sealed class RequestTests
 {
     [Theory]
-    [InlineData("{Idd}", "asks for 'Idd'; Pay has the properties Id, User, Note, Lines")]
-    [InlineData("{id}", "asks for 'id'; Pay has the properties Id, User, Note, Lines")]
-    [InlineData("{User.Mail}", "asks for 'Mail'; User has the properties Name, Email")]
-    [InlineData("{User..Name}", "asks for ''; User has the properties Name, Email")]
-    [InlineData("{User}", "is a User, which is not a single value; name one of its parts: it has the properties Name, Email")]
+    [InlineData("{Idd}", "refers to 'Idd'; Pay has the properties Id, User, Note, Lines")]
+    [InlineData("{id}", "refers to 'id'; Pay has the properties Id, User, Note, Lines")]
+    [InlineData("{User.Mail}", "refers to 'Mail'; User has the properties Name, Email")]
+    [InlineData("{User..Name}", "refers to ''; User has the properties Name, Email")]
+    [InlineData("{User}", "is a User, which is not a single value; specify one of its properties: it has the properties Name, Email")]
     [InlineData("{Lines}", "is a string[], which is not a single value")]
     [InlineData("{body:Id}", "has the source 'body'; the placeholders of a request are its properties, without a source")]
     public async Task A_placeholder_that_is_no_property_is_reported(string placeholder, string mistake) =>
