@@ -50,7 +50,7 @@ public sealed class SimulationTests
             "runs Permits/downgrade", "runs MultiLocks/acquire", "runs Quorum/writeback", "runs Quorum/minhold", "runs Quorum/admit", "runs DELIFEQ",
             "runs Idempotency/acquire", "runs Idempotency/begin", "runs Idempotency/keep",
             "hears 'v1", "hears 'alert", "hears 'ends", "HELDOFF", "OOM", "NOREPLICAS", "NOSCRIPT",
-            "it was not sent", "the connection broke", "did not answer in time", "has no network", "pauses", "crashes", "exits", "closes its session",
+            "it was not sent", "the connection broke", "did not respond in time", "has no network", "pauses", "crashes", "exits", "closes its session",
             "evicts locks:{order:1}\n", "evicts locks:{order:1}:queue", "fails over", "is flushed",
             "as an upgrade", "in a session", "has the lock", "gets a conflict", "is cancelled",
             "gets LockUnavailableException", "releases its lost lease", "returns False",

@@ -43,9 +43,9 @@ public sealed class KeysFileTests
     [InlineData("""{"ApiKeys":[{"Name":"a","name":"b"}]}""", "ApiKeys:0:Name")]
     [InlineData("{}", "The file has no ApiKeys")]
     [InlineData("[]", "")]
-    [InlineData("", "The file is no valid JSON at line 1, character 1: it ends too early.")]
-    [InlineData("{\n  \"ApiKeys\": [}", "The file is no valid JSON at line 2, character 15: '}' is not expected there.")]
-    [InlineData("{'ApiKeys': []}", "texts and names need straight double quotes")]
+    [InlineData("", "The file is not valid JSON at line 1, character 1: it ends too early.")]
+    [InlineData("{\n  \"ApiKeys\": [}", "The file is not valid JSON at line 2, character 15: '}' is not expected there.")]
+    [InlineData("{'ApiKeys': []}", "strings and names need straight double quotes")]
     public void Invalid_keys_file_is_rejected_with_a_specific_error(string text, string expected) => KeysFile.Parse(text).Error.ShouldNotBeNull().ShouldContain(expected);
 
     [Fact]

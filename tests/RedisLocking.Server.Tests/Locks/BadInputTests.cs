@@ -33,12 +33,12 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("""{"tll":"5s"}""", "error is at $.tll")]
     [InlineData("""{"ttl":"5s","ttl":"6s"}""", "The body must be a JSON object")]
     [InlineData("""[1]""", "The body must be a JSON object")]
-    [InlineData("""{"ttl":"5s" """, "The body is no valid JSON at line 1, character 13: it ends too early.")]
-    [InlineData("{\n  \"ttl\": \"5s\",\n}", "The body is no valid JSON at line 3, character 1: there is a comma before the closing bracket.")]
+    [InlineData("""{"ttl":"5s" """, "The body is not valid JSON at line 1, character 13: it ends too early.")]
+    [InlineData("{\n  \"ttl\": \"5s\",\n}", "The body is not valid JSON at line 3, character 1: there is a comma before the closing bracket.")]
     [InlineData("{\"ttl\": \"5s\" // short\n}", "comments are not allowed")]
-    [InlineData("{'ttl': '5s'}", "at line 1, character 2: texts and names need straight double quotes")]
-    [InlineData("{“ttl”: “5s”}", "texts and names need straight double quotes")]
-    [InlineData("{\"owner\": \"a\nb\"}", "a text must not contain a line break")]
+    [InlineData("{'ttl': '5s'}", "at line 1, character 2: strings and names need straight double quotes")]
+    [InlineData("{“ttl”: “5s”}", "strings and names need straight double quotes")]
+    [InlineData("{\"owner\": \"a\nb\"}", "a string must not contain a line break")]
     public async Task Invalid_acquire_body_returns_400_with_the_allowed_values(string body, string expected)
     {
         await using var service = await TestService.StartAsync();

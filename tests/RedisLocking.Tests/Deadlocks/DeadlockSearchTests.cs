@@ -95,12 +95,12 @@ public sealed class DeadlockSearchTests
         await server.CliAsync("SET", Reports, "of another program");
 
         var deadlock = ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString), loggerFactory: log));
-        await Eventually.BecomesTrueAsync(() => log.Count("The search for deadlocks has failed") == 2, "both providers have logged the failure");
+        await Eventually.BecomesTrueAsync(() => log.Count("The search for deadlocks failed") == 2, "both providers have logged the failure");
         deadlock.IsCompleted.ShouldBeFalse();
         await server.CliAsync("DEL", Reports);
 
         await deadlock;
-        log.Count("The search for deadlocks has failed").ShouldBe(2);
+        log.Count("The search for deadlocks failed").ShouldBe(2);
     }
 
     [Fact]

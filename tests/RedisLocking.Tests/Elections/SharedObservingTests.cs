@@ -154,7 +154,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await using var fast = await ObserveAsync("b");
         await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
         await NotifyAsync();
-        await Eventually.BecomesTrueAsync(() => _log.Count("is unknown now") == 1, "the failed read was logged");
+        await Eventually.BecomesTrueAsync(() => _log.Count("is currently unknown") == 1, "the failed read was logged");
 
         var next = NextAsync(slow);
         next.IsCompleted.ShouldBeFalse();

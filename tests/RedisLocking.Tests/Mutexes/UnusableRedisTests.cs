@@ -45,7 +45,7 @@ public sealed class UnusableRedisTests
         server.Pause();
         try
         {
-            (await FailsAsync(locks)).ShouldContain("did not answer in time");
+            (await FailsAsync(locks)).ShouldContain("did not respond in time");
         }
         finally
         {

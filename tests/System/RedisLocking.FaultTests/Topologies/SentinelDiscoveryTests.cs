@@ -15,7 +15,7 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
         var failure = await FailureAsync(
             Redis.SentinelConnectionString.Replace($"serviceName={RedisWithSentinels.ServiceName}", "serviceName=payments", StringComparison.Ordinal));
 
-        failure.ShouldContain("know no service 'payments'");
+        failure.ShouldContain("monitor no service 'payments'");
         failure.ShouldContain(Redis.Sentinels[0].Endpoint);
     }
 
@@ -26,7 +26,7 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
 
         var failure = await FailureAsync($"{unreachable},serviceName={RedisWithSentinels.ServiceName}");
 
-        failure.ShouldContain($"no Sentinel answers at {unreachable}");
+        failure.ShouldContain($"no Sentinel responds at {unreachable}");
     }
 
     [Fact]
