@@ -18,7 +18,7 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
     private string Connection => $"Redis:ConnectionString={redis.Server.ConnectionString}";
 
     // Without API keys, the service always warns that it's open.
-    private IReadOnlyList<string> Warnings => [.. _log.Lines.Where(line => !line.StartsWith("The service is open", StringComparison.Ordinal))];
+    private IReadOnlyList<string> Warnings => [.. _log.Lines.Where(line => !line.StartsWith("The service allows anonymous access", StringComparison.Ordinal))];
 
     public void Dispose() => _log.Dispose();
 
