@@ -17,6 +17,9 @@ internal static class Spelling
         return near.Count == 1 ? near[0] : null;
     }
 
+    /// <summary>Determines whether two names differ by at most one letter, ignoring case.</summary>
+    public static bool IsWithinOneEdit(string written, string name) => GetEditDistance(written, name) <= 1;
+
     // Fewer edits are allowed for a short name, because two letters would be most of it.
     private static int MaxEdits(int length) => length switch { < 2 => 0, < 4 => 1, _ => 2 };
 

@@ -30,8 +30,9 @@ internal static class MisplacedSettings
         if (entry.Key.Equals(Section, StringComparison.OrdinalIgnoreCase))
             return [];
 
+        // Two edits would also match unrelated sections, such as RedisLogging.
         var name = RemoveSeparators(entry.Key);
-        var isSimilarSection = SimilarSectionNames.Contains(name, StringComparer.OrdinalIgnoreCase) || Spelling.FindClosest(name, [Section]) is not null;
+        var isSimilarSection = SimilarSectionNames.Contains(name, StringComparer.OrdinalIgnoreCase) || Spelling.IsWithinOneEdit(name, Section);
         if (isSimilarSection)
             return entry.GetChildren().Select(child => (child, RemoveSeparators(child.Key)));
 

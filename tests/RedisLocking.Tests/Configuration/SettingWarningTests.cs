@@ -41,6 +41,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [InlineData("RedisLocking:KeyPrefix:0=shop", "RedisLocking:KeyPrefix must be a single value")]
     [InlineData("RedisLocking:Deadlocks=false", "RedisLocking:Deadlocks is a section, so its value is ignored. Its settings are SearchAfter, Detect")]
     [InlineData("RedisLocks:Ttl=00:00:10", "RedisLocks:Ttl is ignored, because AddRedisLocks reads the RedisLocking section")]
+    [InlineData("RedisLoking:Ttl=00:00:10", "RedisLoking:Ttl is ignored, because AddRedisLocks reads the RedisLocking section")]
     [InlineData("REDISLOCKING_KEY_PREFIX=shop", "or to RedisLocking__KeyPrefix if it is an environment variable")]
     public async Task Ignored_setting_logs_a_warning_and_leaves_the_defaults(string setting, string warning)
     {
@@ -79,7 +80,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
             Connection, "redislocking:keyprefix=shop", "RedisLocking:Ttl=10s", "RedisLocking:MaxHold=2.00:00:00", "RedisLocking:MaxOutage=0",
             "RedisLocking:MaxTurn=", "RedisLocking:Quorum=", "RedisLocking:ReleaseInBackground=True", "RedisLocking:Deadlocks:SearchAfter=250ms",
             "RedisLocking:Deadlocks:Recursion=refuse", "RedisLocking:Deadlocks:Order:0=customer:", "RedisLocking:Store:Partition=main",
-            "Logging:LogLevel:RedisLocking=Debug", "REDISLOCK_PREFIX=other", "Redis:Ttl=5", "RedisLocks:Enabled=true",
+            "Logging:LogLevel:RedisLocking=Debug", "REDISLOCK_PREFIX=other", "Redis:Ttl=5", "RedisLocks:Enabled=true", "RedisLogging:Ttl=5",
         ]);
 
         host.GetProvider();
