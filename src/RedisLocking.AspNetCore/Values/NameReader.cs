@@ -55,7 +55,6 @@ internal sealed class NameReader
     /// <exception cref="LockTemplateValueException">A claim has multiple values.</exception>
     public bool Correct(HttpContext context, RequestValues values, BoundArguments arguments)
     {
-        var hasUnreadBody = values.Unreadable is not null && MayHaveBody(context);
         var hasChanged = false;
         for (var template = 0; template < _templates.Length; template++)
         {
@@ -63,7 +62,8 @@ internal sealed class NameReader
             var current = values.OfTemplates[template];
             for (var index = 0; index < current.Length; index++)
             {
-                var mayBeSent = !current[index].IsMissing || (hasUnreadBody && readers[index].IsInBody);
+                var isInUnreadBody = current[index].ReadFailure is not null && readers[index].IsInBody && MayHaveBody(context);
+                var mayBeSent = !current[index].IsMissing || isInUnreadBody;
                 var bound = readers[index].ReadBound(context, arguments, mayBeSent);
                 hasChanged |= TryReplace(ref current[index], bound);
             }
@@ -76,7 +76,7 @@ internal sealed class NameReader
     /// <exception cref="LockTemplateValueException">A value is missing or invalid.</exception>
     public RequestNames Name(RequestValues values)
     {
-        if (FindReportableFailure(values) is { } failure && Missing(values).Any())
+        if (FindReportableFailure(values) is { } failure)
             ExceptionDispatchInfo.Throw(failure);
 
         var names = new RequestNames(Rules);
@@ -115,11 +115,15 @@ internal sealed class NameReader
         return true;
     }
 
-    // Returns the read failure to report if model binding finds no value either, or null if the value is then treated as missing.
+    // Returns the read failure of the first value that is still unknown, or null if there's none or if such a value is treated as missing.
     private Exception? FindReportableFailure(RequestValues values)
     {
-        var isAcceptedLargeBody = Rules.AcceptsAny && values.Unreadable is UnusableRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
-        return Rules.RefusesNothing || isAcceptedLargeBody ? null : values.Unreadable;
+        if (values.Unreadable is null || Rules.RefusesNothing)
+            return null;
+
+        var failure = values.OfTemplates.SelectMany(static read => read).FirstOrDefault(static value => value.ReadFailure is not null).ReadFailure;
+        var isAcceptedLargeBody = Rules.AcceptsAny && failure is UnusableRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
+        return isAcceptedLargeBody ? null : failure;
     }
 
     private bool NeedsBinder(RequestValues values)
@@ -133,10 +137,10 @@ internal sealed class NameReader
         return missing.Count > 0 && missing.TrueForAll(static value => value.IsChecked);
     }
 
-    // An optional value is included only after a read failure, because the request might contain it.
+    // An optional value is included only if it couldn't be read, because the request might contain it.
     private IEnumerable<RequestValue> Missing(RequestValues values) =>
         from pair in Values.Zip(values.OfTemplates.SelectMany(static read => read))
-        where pair.Second.IsMissing && (values.Unreadable is not null || !Rules.IsOptional(pair.First.Placeholder))
+        where pair.Second.IsMissing && (pair.Second.ReadFailure is not null || !Rules.IsOptional(pair.First.Placeholder))
         select pair.First;
 
     private async ValueTask<RequestValues> ReadWithBodyAsync(HttpContext context, int maxBodyBytes)
@@ -151,7 +155,7 @@ internal sealed class NameReader
         }
         catch (UnusableRequestException other) when (_isBodyChecked && (Rules.AcceptsAny || other.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
-            return Read(context, body, unreadable: other);
+            return Read(context, body, bodyFailure: other);
         }
         catch (BadHttpRequestException) when (_isBodyChecked && Rules.RefusesNothing)
         {
@@ -164,8 +168,9 @@ internal sealed class NameReader
     private async ValueTask<RequestValues> ReadBesideFormAsync(HttpContext context) =>
         Read(context, new RequestBody(await FormBody.ReadIfHarmlessAsync(context).ConfigureAwait(false), Json: null));
 
-    private RequestValues Read(HttpContext context, RequestBody body, Exception? unreadable = null)
+    private RequestValues Read(HttpContext context, RequestBody body, Exception? bodyFailure = null)
     {
+        var firstFailure = bodyFailure;
         var all = new PlaceholderValue[_templates.Length][];
         for (var template = 0; template < all.Length; template++)
         {
@@ -175,16 +180,18 @@ internal sealed class NameReader
             {
                 try
                 {
-                    all[template][index] = readers[index].Read(context, body);
+                    var value = readers[index].Read(context, body);
+                    all[template][index] = value.IsMissing && readers[index].IsInBody ? value with { ReadFailure = bodyFailure } : value;
                 }
                 catch (Exception failure) when (failure is UnusableRequestException or LockTemplateValueException && readers[index].IsChecked)
                 {
-                    unreadable ??= failure;
+                    all[template][index] = new PlaceholderValue(Text: null, Former: null) { ReadFailure = failure };
+                    firstFailure ??= failure;
                 }
             }
         }
 
-        return new RequestValues(all, unreadable);
+        return new RequestValues(all, firstFailure);
     }
 }
 

@@ -147,6 +147,9 @@ internal readonly record struct PlaceholderValue(string? Text, string? Former, b
     /// <summary>The texts of all elements if the value is a list of two or more, otherwise null. <see cref="Text"/> is the first of them.</summary>
     public string?[]? Elements { get; init; }
 
+    /// <summary>The exception that prevented reading the value before model binding. Null once the value is known, or if it wasn't sent.</summary>
+    public Exception? ReadFailure { get; init; }
+
     public bool IsMissing => string.IsNullOrWhiteSpace(Text);
 
     /// <summary>A value that has only one spelling.</summary>

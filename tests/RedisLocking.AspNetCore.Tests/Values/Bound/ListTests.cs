@@ -48,6 +48,34 @@ public sealed class ListTests
             app.Http.PostJsonAsync("batch", $$"""{"ids":[{{string.Join(',', Enumerable.Range(0, count))}}]}""");
     }
 
+    [Theory]
+    [InlineData(WhenValueIsMissing.Proceed)]
+    [InlineData(WhenValueIsMissing.Reject)]
+    public async Task A_list_does_not_affect_an_optional_value_that_the_request_omits(WhenValueIsMissing whenMissing)
+    {
+        var locked = new LockedAttribute("order:{body:ids}", "coupon:{body:coupon}", "basket:{cookie:basket}")
+        {
+            OptionalValues = ["body:coupon", "cookie:basket"],
+            WhenValueIsMissing = whenMissing,
+        };
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (Batch batch) => "ran").RequireLock(locked));
+
+        await app.Http.PostJsonAsync("", """{"ids":[7,8]}""").TextAsync();
+
+        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["order:7", "order:8"]);
+    }
+
+    [Fact]
+    public async Task A_request_with_a_valid_list_is_rejected_with_the_placeholder_that_is_missing()
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", [Locked("order:{body:ids}", "coupon:{body:coupon}")] (Batch batch) => "ran"));
+
+        var problem = await (await app.Http.PostJsonAsync("", """{"ids":[7,8]}""")).ProblemAsync(HttpStatusCode.BadRequest);
+
+        problem.Detail().ShouldBe("The value of {body:coupon} is missing or empty.");
+    }
+
     private static Task<TestApp> StartAsync() => TestApp.StartAcceptingAnyValueAsync(app =>
     {
         app.MapPost("orders", [Locked("order:{id}")] ([FromQuery] int[] id) => "ran");
@@ -55,5 +83,5 @@ public sealed class ListTests
         app.MapPost("batch", [Locked("order:{body:ids}")] (Batch batch) => "ran");
     });
 
-    public sealed record Batch(IReadOnlyList<int> Ids);
+    public sealed record Batch(IReadOnlyList<int> Ids, int Coupon);
 }
