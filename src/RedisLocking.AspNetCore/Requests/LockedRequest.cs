@@ -43,7 +43,10 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     public bool NeedsBinder => Names is null && MayGetLease;
 
     /// <summary>Whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
-    public bool IsWaitingForBinder => !_isBound && MayGetLease && (Names is null || _values.Unreadable is not null);
+    public bool IsWaitingForBinder => IsCheckPending && (Names is null || _values.Unreadable is not null);
+
+    /// <summary>Whether the bound arguments must still be checked. The handler can't have run in that case.</summary>
+    public bool IsCheckPending => !_isBound && MayGetLease;
 
     /// <summary>Whether application code, such as a constructor, used the injected lease before model binding could provide the lock name.</summary>
     public bool WasLeaseUsedTooEarly { get; private set; }

@@ -122,7 +122,9 @@ internal sealed class LockingMiddleware(
     {
         var endpointLock = request.Lock;
         metrics.Count(endpointLock.Tags, RequestResults.NoValue);
-        if (response.StatusCode >= StatusCodes.Status400BadRequest)
+
+        // A filter can respond before the handler runs, for example by redirecting an anonymous user to the sign-in page.
+        if (response.StatusCode >= StatusCodes.Status400BadRequest || request.IsCheckPending)
             return;
 
         // A form with an empty required field is displayed again with status 200.

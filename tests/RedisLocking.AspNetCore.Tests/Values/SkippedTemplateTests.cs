@@ -64,6 +64,18 @@ public sealed class SkippedTemplateTests
     }
 
     [Fact]
+    public async Task A_missing_claim_is_not_logged_if_an_authorization_filter_redirects_the_request()
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+            app => app.MapControllers(),
+            services => OneController.Add<WalletController>(services).AddMvcOptions(options => options.Filters.Add(new ChallengeFilter())));
+
+        (await app.Http.PostAsync("wallet", null).StatusAsync()).ShouldBe(302);
+
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task The_warning_for_a_conventional_route_identifies_the_action()
     {
         await using var app = await StartShopAsync(acceptsAnyValue: true);
@@ -113,6 +125,17 @@ public sealed class SkippedTemplateTests
 
         [Locked("cart:{claim:sub}", "basket:{value:basket}")]
         public IActionResult Cart() => Content("ran");
+    }
+
+    public sealed class WalletController : ControllerBase
+    {
+        [HttpPost("wallet"), Locked("wallet:{claim:sub}")]
+        public IActionResult Pay() => Content("ran");
+    }
+
+    private sealed class ChallengeFilter : IAuthorizationFilter
+    {
+        public void OnAuthorization(AuthorizationFilterContext context) => context.Result = new RedirectResult("/sign-in");
     }
 
     private sealed class SignInFilter : IAuthorizationFilter
