@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.Core.Attributes.Providers;
@@ -29,6 +30,7 @@ internal sealed class LockedServiceMethods(IServiceCollection registrations)
     private static IEnumerable<MethodInfo> GetHandlers(object metadata) => metadata switch
     {
         MethodInfo handler => [handler],
+        ControllerActionDescriptor action => [action.MethodInfo],
         _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.MembersOf(metadata).OfType<MethodInfo>(),
         _ => [],
     };

@@ -1,0 +1,36 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.SetUp;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.SetUp;
+
+[Tier.Unit]
+public sealed class LockedServiceMethodsTests
+{
+    [Fact]
+    public async Task An_action_of_a_registered_controller_without_a_base_class_is_not_reported_as_a_service_method()
+    {
+        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+            app => app.MapControllers(),
+            services =>
+            {
+                services.AddSingleton(new LockedServiceMethods(services));
+                OneController.Add<InvoicesController>(services).AddControllersAsServices();
+            });
+
+        (await app.Http.PostAsync("invoices", null).TextAsync()).ShouldBe("invoices");
+
+        app.Logs.Ours(LogLevel.Error).ShouldBeEmpty();
+    }
+
+    [ApiController]
+    public sealed class InvoicesController(ILockLeaseAccessor accessor)
+    {
+        [HttpPost("invoices"), Locked("invoices")]
+        public string Create() => $"{accessor.Lease?.Name}";
+    }
+}
