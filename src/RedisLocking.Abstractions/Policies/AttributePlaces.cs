@@ -1,19 +1,21 @@
 namespace RedisLocking;
 
-/// <summary>The places where <c>[Locked]</c> and <c>[Idempotent]</c> can stand, for <see cref="ReadsLockAttributesAttribute"/>.</summary>
+/// <summary>
+/// Specifies the kinds of code that <c>[Locked]</c> and <c>[Idempotent]</c> can be applied to, for <see cref="ReadsLockAttributesAttribute"/>.
+/// </summary>
 [Flags]
 public enum AttributePlaces
 {
-    /// <summary>No place.</summary>
+    /// <summary>No code.</summary>
     None = 0,
 
-    /// <summary>Endpoints of ASP.NET Core.</summary>
+    /// <summary>ASP.NET Core endpoints.</summary>
     Endpoints = 1,
 
-    /// <summary>Requests of MediatR.</summary>
+    /// <summary>MediatR requests.</summary>
     MediatRRequests = 2,
 
-    /// <summary>The messages of other pipelines, which pass them to <see cref="IMessageLocks"/>.</summary>
+    /// <summary>Messages of other pipelines, which pass them to <see cref="IMessageLocks"/>.</summary>
     Messages = 4,
 
     /// <summary>Handlers, consumers, jobs and other services, and their methods.</summary>

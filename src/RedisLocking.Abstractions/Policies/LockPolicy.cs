@@ -1,23 +1,26 @@
 namespace RedisLocking;
 
-/// <summary>How a request takes its lock, and what happens if it cannot get the lock or loses it. Immutable. Invalid values throw when they are set.</summary>
+/// <summary>
+/// Specifies how a request acquires its lock, and what happens if the lock can't be acquired or is lost. A policy is immutable, and its properties
+/// throw if they're initialized with an invalid value.
+/// </summary>
 public sealed record LockPolicy
 {
-    /// <summary>How long to wait for a lock that another caller holds. For several locks, this is the total time.</summary>
-    /// <value>0 or more, or <see cref="Timeout.InfiniteTimeSpan"/>. Default: 0, which refuses the request at once.</value>
+    /// <summary>Gets how long to wait for a lock that another caller holds. For multiple locks, this is the total time.</summary>
+    /// <value>Zero or more, or <see cref="Timeout.InfiniteTimeSpan"/>. The default is zero, which rejects the request immediately.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan Wait
     {
         get;
         init => field = value >= TimeSpan.Zero || value == Timeout.InfiniteTimeSpan
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or {nameof(Timeout)}.{nameof(Timeout.InfiniteTimeSpan)}.");
+            : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or Timeout.InfiniteTimeSpan.");
     }
 
-    /// <summary>How the lock is held: exclusively, as a reader, or as the writer.</summary>
-    /// <value>Default: <see cref="LockMode.Exclusive"/>, a mutex.</value>
-    /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
-    /// <exception cref="ArgumentException">The policy has <see cref="Permits"/>. A semaphore has neither readers nor writers.</exception>
+    /// <summary>Gets whether the lock is acquired as a mutex, a read lock, or a write lock.</summary>
+    /// <value>The default is <see cref="LockMode.Exclusive"/>, which is a mutex.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value isn't a defined enumeration value.</exception>
+    /// <exception cref="ArgumentException">The policy also has <see cref="Permits"/>. A semaphore has no read or write mode.</exception>
     public LockMode Mode
     {
         get;
@@ -28,8 +31,8 @@ public sealed record LockPolicy
         }
     }
 
-    /// <summary>The number of permits, if the lock is a semaphore.</summary>
-    /// <value>1 to 1,000,000. Default: 0, which means that the lock is no semaphore and <see cref="Mode"/> applies.</value>
+    /// <summary>Gets the number of permits, if the lock is a semaphore.</summary>
+    /// <value>A value from 1 to 1,000,000. The default is 0, which means that the lock isn't a semaphore and <see cref="Mode"/> applies.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative or above 1,000,000.</exception>
     /// <exception cref="ArgumentException"><see cref="Mode"/> is not <see cref="LockMode.Exclusive"/>.</exception>
     public int Permits
@@ -39,7 +42,7 @@ public sealed record LockPolicy
         {
             field = value is >= 0 and <= ILockProvider.MaxPermits
                 ? value
-                : throw new ArgumentOutOfRangeException(nameof(Permits), value, $"{nameof(Permits)} must be 1 to 1,000,000, or 0 for a lock that is no semaphore.");
+                : throw new ArgumentOutOfRangeException(nameof(Permits), value, $"{nameof(Permits)} must be 1 to 1,000,000, or 0 for no semaphore.");
             ThrowIfBothKinds();
         }
     }
@@ -59,10 +62,10 @@ public sealed record LockPolicy
     }
 
     /// <summary>
-    /// How long the lock stays taken after its grant, even if the request ends sooner or fails. This refuses a double click. The
-    /// response is not delayed. See <see cref="LeaseOptions.MinHold"/>.
+    /// Gets the minimum time that the lock remains held after it's acquired, even if the request completes sooner or fails. Use it to reject a double
+    /// click. The response isn't delayed. See <see cref="LeaseOptions.MinHold"/>.
     /// </summary>
-    /// <value>0 to 24 h. Default: null, which frees the lock when the request ends, like 0.</value>
+    /// <value>A value from 0 to 24 hours. The default is null, which is the same as 0: the lock is released when the request completes.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
     public TimeSpan? MinHold
     {
@@ -71,12 +74,12 @@ public sealed record LockPolicy
     }
 
     /// <summary>
-    /// Whether the request ends without waiting for the answer to its release, which saves a round trip. A next request that reaches
-    /// another server at once may then be refused, unless it has a <see cref="Wait"/>.
+    /// Gets whether the request completes without waiting for the release to be confirmed, which saves a round trip. A request that immediately
+    /// follows on another application instance might then be rejected, unless it has a <see cref="Wait"/>.
     /// </summary>
     /// <value>
-    /// Default: null, which uses the provider's value (false unless configured). Ignored for a message with
-    /// <see cref="WhenLost.Abort"/>, whose result depends on that answer unless it is fenced.
+    /// The default is null, which uses the provider's setting (false unless configured). The setting is ignored for an unfenced message with
+    /// <see cref="WhenLost.Abort"/>, because its result depends on that confirmation.
     /// </value>
     public bool? ReleaseInBackground
     {
@@ -84,8 +87,8 @@ public sealed record LockPolicy
         init => Lease = Lease with { ReleaseInBackground = value };
     }
 
-    /// <summary>How long a refused caller should wait before it tries again.</summary>
-    /// <value>Above 0. Default: 1 second.</value>
+    /// <summary>Gets how long a rejected caller should wait before it retries.</summary>
+    /// <value>A positive value. The default is 1 second.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is 0 or negative.</exception>
     public TimeSpan RetryAfter
     {
@@ -95,37 +98,43 @@ public sealed record LockPolicy
             : throw new ArgumentOutOfRangeException(nameof(RetryAfter), value, $"{nameof(RetryAfter)} must be above 0.");
     } = TimeSpan.FromSeconds(1);
 
-    /// <summary>What happens if the store does not answer.</summary>
-    /// <value>Default: <see cref="WhenUnavailable.Reject"/>.</value>
-    /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
+    /// <summary>Gets what happens if the lock store is unavailable.</summary>
+    /// <value>The default is <see cref="WhenUnavailable.Reject"/>.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value isn't a defined enumeration value.</exception>
     public WhenUnavailable WhenUnavailable
     {
         get;
         init => field = Known(value, nameof(WhenUnavailable));
     }
 
-    /// <summary>What happens if the request has no value for a placeholder.</summary>
+    /// <summary>Gets what happens if the request has no value for a placeholder.</summary>
     /// <value>
-    /// Default: <see cref="WhenValueIsMissing.Reject"/>, but <see cref="WhenValueIsMissing.Proceed"/> under <c>AddRedisLocks</c>. Ignored for a
-    /// message that computes the name of its lock.
+    /// The default is <see cref="WhenValueIsMissing.Reject"/>, or <see cref="WhenValueIsMissing.Proceed"/> with <c>AddRedisLocks</c>. The setting is
+    /// ignored for a message that computes its lock name.
     /// </value>
-    /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The value isn't a defined enumeration value.</exception>
     public WhenValueIsMissing WhenValueIsMissing
     {
         get;
-        init => (field, MissingValueChoice) = (Known(value, nameof(WhenValueIsMissing)), new Choice(IsMade: true));
+        init
+        {
+            field = Known(value, nameof(WhenValueIsMissing));
+            MissingValueChoice = new Choice(IsMade: true);
+        }
     }
 
-    /// <summary>What happens if the lease is lost while the request runs.</summary>
-    /// <value>Default: <see cref="WhenLost.Signal"/>.</value>
-    /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
+    /// <summary>Gets what happens if the lease is lost while the request runs.</summary>
+    /// <value>The default is <see cref="WhenLost.Signal"/>.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value isn't a defined enumeration value.</exception>
     public WhenLost WhenLost
     {
         get;
         init => field = Known(value, nameof(WhenLost));
     }
 
-    /// <summary><see cref="Ttl"/>, <see cref="MaxHold"/>, <see cref="MinHold"/> and <see cref="ReleaseInBackground"/> as options of a lease.</summary>
+    /// <summary>
+    /// Gets the lease options that contain <see cref="Ttl"/>, <see cref="MaxHold"/>, <see cref="MinHold"/>, and <see cref="ReleaseInBackground"/>.
+    /// </summary>
     public LeaseOptions Lease { get; private init; } = new();
 
     internal Choice MissingValueChoice { get; private init; }
@@ -133,14 +142,19 @@ public sealed record LockPolicy
     private void ThrowIfBothKinds()
     {
         if (Mode != LockMode.Exclusive && Permits > 0)
-            throw new ArgumentException($"{nameof(Mode)} ({Mode}) and {nameof(Permits)} ({Permits}) exclude each other: a semaphore has neither readers nor writers.");
+        {
+            throw new ArgumentException(
+                $"{nameof(Mode)} ({Mode}) and {nameof(Permits)} ({Permits}) exclude each other: a semaphore has neither readers nor writers.");
+        }
     }
 
     private static T Known<T>(T value, string option)
         where T : struct, Enum =>
-        Enum.IsDefined(value) ? value : throw new ArgumentOutOfRangeException(option, value, $"{option} must be one of {string.Join(", ", Enum.GetNames<T>())}.");
+        Enum.IsDefined(value)
+            ? value
+            : throw new ArgumentOutOfRangeException(option, value, $"{option} must be one of {string.Join(", ", Enum.GetNames<T>())}.");
 
-    /// <summary>Whether an option was set. All choices are equal, so that policies with the same values are equal.</summary>
+    /// <summary>Records whether an option was set explicitly. All instances are equal, so that this doesn't affect the equality of policies.</summary>
     internal readonly record struct Choice(bool IsMade)
     {
         public bool Equals(Choice other) => true;

@@ -1,15 +1,14 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Declares that the application's own code gives <c>[Locked]</c> and <c>[Idempotent]</c> their effect in some places:
-/// <c>[assembly: ReadsLockAttributes(AttributePlaces.Messages)]</c>. RedisLocking then neither warns of them nor refuses them
-/// for lack of a reader.
+/// Declares that application code enforces <c>[Locked]</c> and <c>[Idempotent]</c> on the specified kinds of code:
+/// <c>[assembly: ReadsLockAttributes(AttributePlaces.Messages)]</c>. RedisLocking then doesn't report these attributes as having no effect.
 /// </summary>
-/// <param name="places">The places. Name no more than the code reads, because a forgotten registration is silent in them.</param>
-/// <remarks>Put it in the project that has the attributes, so that the compiler sees it. At run time it counts for the whole process.</remarks>
+/// <param name="places">The kinds of code. Include only those that the application handles, because a missing registration isn't reported for them.</param>
+/// <remarks>Apply it in the project that uses the attributes, so that the analyzers see it. At run time, it applies to the whole process.</remarks>
 [AttributeUsage(AttributeTargets.Assembly, AllowMultiple = true)]
 public sealed class ReadsLockAttributesAttribute(AttributePlaces places) : Attribute
 {
-    /// <summary>The places that the application reads.</summary>
+    /// <summary>Gets the kinds of code on which the application enforces the attributes.</summary>
     public AttributePlaces Places { get; } = places;
 }

@@ -1,11 +1,11 @@
 namespace RedisLocking;
 
-/// <summary>What happens to a running request whose lease is lost.</summary>
+/// <summary>Specifies what happens to a running request if its lease is lost.</summary>
 public enum WhenLost
 {
-    /// <summary><see cref="ILockLease.Lost"/> signals it, and the request decides whether it continues.</summary>
+    /// <summary><see cref="ILockLease.Lost"/> is canceled, and the handler decides whether to continue.</summary>
     Signal,
 
-    /// <summary>The request is aborted: an endpoint's connection is closed, a MediatR request ends with <see cref="LockLostException"/>.</summary>
+    /// <summary>The request is aborted. An endpoint's connection is closed, and a MediatR request throws <see cref="LockLostException"/>.</summary>
     Abort,
 }
