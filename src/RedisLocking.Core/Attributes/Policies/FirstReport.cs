@@ -1,10 +1,10 @@
 namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>Lets one mistake of the application be logged once, and not for each request.</summary>
+/// <summary>A thread-safe flag that ensures that a configuration error is logged once instead of for each request.</summary>
 internal sealed class FirstReport
 {
     private int _isTaken;
 
-    /// <summary>Returns true only once.</summary>
+    /// <summary>Sets the flag. Returns true only for the first call.</summary>
     public bool TryTake() => Interlocked.Exchange(ref _isTaken, 1) == 0;
 }

@@ -1,23 +1,25 @@
 namespace RedisLocking.Core.Attributes.Policies;
 
 /// <summary>
-/// Takes the locks of a request as its policy says: all of them or none, within one wait. Each endpoint or request type
-/// has one object. It holds no lock itself.
+/// Acquires the locks of a request according to a policy: either all or none, within a single wait time. Each endpoint or message type has one
+/// instance, which doesn't hold any lock itself.
 /// </summary>
 internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
 {
     public LockPolicy Policy => policy;
 
-    /// <param name="names">The names in the order in which they are written. Equal names are taken once.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="names">The lock names in template order. Duplicate names are acquired once.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
         var once = names.Count == 1 ? names : [.. names.Distinct()];
         var wanted = once is [var only] ? Lock(only) : locks.AllOf([.. once.Select(Lock)]);
         try
         {
-            var attempt = once.Count == 1 && policy.Wait == TimeSpan.Zero ? TryAtOnceAsync(wanted, cancellationToken) : WaitAsync(wanted, cancellationToken);
-            return await attempt.ConfigureAwait(false) is { } lease ? new LockSetAttempt(lease, null) : new LockSetAttempt(null, once[0]);
+            var isSingleAttempt = once.Count == 1 && policy.Wait == TimeSpan.Zero;
+            var attempt = isSingleAttempt ? TryAtOnceAsync(wanted, cancellationToken) : WaitAsync(wanted, cancellationToken);
+            var lease = await attempt.ConfigureAwait(false);
+            return lease is null ? new LockSetAttempt(null, once[0]) : new LockSetAttempt(lease, null);
         }
         catch (LockConflictException conflict)
         {
@@ -25,13 +27,15 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
         }
     }
 
-    // The most frequent refusal costs no exception.
+    // The most common conflict, on a single lock without a wait, doesn't incur the cost of an exception.
     private static async ValueTask<ILockLease?> TryAtOnceAsync(IDistributedLock wanted, CancellationToken cancellationToken)
     {
         try
         {
-            return await wanted.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false)
-                ?? (MockedLock.IsGenerated(wanted) ? await MockedLock.FindGrantAsync(wanted, cancellationToken).ConfigureAwait(false) : null);
+            var lease = await wanted.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            if (lease is null && MockedLock.IsGenerated(wanted))
+                return await MockedLock.FindGrantAsync(wanted, cancellationToken).ConfigureAwait(false);
+            return lease;
         }
         catch (Exception failure) when (MockedLock.IsNotSetUp(failure))
         {
@@ -39,7 +43,7 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
         }
     }
 
-    // Only the exception of AcquireAsync tells which lock was held, and whether a deadlock ended the wait.
+    // Uses AcquireAsync, because only its exception identifies the lock that was held, and indicates whether a deadlock ended the wait.
     private async ValueTask<ILockLease?> WaitAsync(IDistributedLock wanted, CancellationToken cancellationToken)
     {
         ILockLease? lease;
@@ -64,5 +68,5 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     };
 }
 
-/// <summary>The lease of all locks, or the lock that another caller held until the timeout or a deadlock ended the wait.</summary>
+/// <summary>The result of an acquire attempt: the lease of all locks, or the name of the lock that was still held at the timeout or deadlock.</summary>
 internal readonly record struct LockSetAttempt(ILockLease? Lease, LockName? Refused, LockDeadlockException? Deadlock = null);

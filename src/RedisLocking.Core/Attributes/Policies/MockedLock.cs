@@ -1,25 +1,27 @@
 namespace RedisLocking.Core.Attributes.Policies;
 
 /// <summary>
-/// Asks a test double that has only one of <c>TryAcquireAsync</c> and <c>AcquireAsync</c> set up. Its other method returns null or throws,
-/// and a test should not need to know which of the two a policy calls.
+/// Supports test doubles that configure only one of <c>TryAcquireAsync</c> and <c>AcquireAsync</c>. The other method returns null or throws, and a
+/// test shouldn't need to know which method a policy calls.
 /// </summary>
 internal static class MockedLock
 {
-    /// <summary>Whether a mocking library generated the lock. Only then can a null from <c>TryAcquireAsync</c> mean "not set up".</summary>
+    /// <summary>Determines whether a mocking library generated the lock. Only then can null from <c>TryAcquireAsync</c> mean "not configured".</summary>
     public static bool IsGenerated(IDistributedLock wanted) => wanted.GetType().Assembly.IsDynamic;
 
-    /// <summary>Whether a method threw because it is not written, or because a strict mock of Moq or FakeItEasy did not expect the call.</summary>
+    /// <summary>Determines whether a method threw because it isn't implemented, or because a strict Moq or FakeItEasy mock didn't expect the call.</summary>
     public static bool IsNotSetUp(Exception failure) =>
         failure is NotImplementedException or NotSupportedException || failure.GetType().Name is "MockException" or "ExpectationException";
 
-    /// <summary>Returns the lease of <c>AcquireAsync</c>, or null if that method does not grant either.</summary>
+    /// <summary>Returns the lease from <c>AcquireAsync</c>, or null if that method isn't configured to return one either.</summary>
     public static async ValueTask<ILockLease?> FindGrantAsync(IDistributedLock wanted, CancellationToken cancellationToken)
     {
         try
         {
-            // Some libraries invent an empty lease for a method that is not set up. It must not overrule a refusal.
-            return await wanted.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is { Name: not null } lease ? lease : null;
+            var lease = await wanted.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+
+            // Some libraries return a dummy lease from a method that isn't configured. It must not override a configured conflict.
+            return lease is { Name: not null } ? lease : null;
         }
         catch (Exception failure) when (IsNotSetUp(failure))
         {

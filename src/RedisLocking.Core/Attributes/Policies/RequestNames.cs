@@ -3,10 +3,10 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>The names of the locks that one request takes.</summary>
+/// <summary>Contains the names of the locks that one request acquires.</summary>
 /// <remarks>
-/// Releases before 0.4 name a lock by the spelling of a value. A request takes that name too if it differs, so that old and new processes
-/// exclude each other.
+/// Versions before 0.4 use the raw spelling of a value in the lock name. If that legacy name differs, the request acquires it too, so that old and
+/// new processes exclude each other.
 /// </remarks>
 internal sealed class RequestNames(ValueRules rules)
 {
@@ -18,10 +18,10 @@ internal sealed class RequestNames(ValueRules rules)
     private List<MissingValue>? _missingValues;
     private int _current;
 
-    /// <summary>The names in the order of their templates, and then the former ones. Two may be equal.</summary>
+    /// <summary>The current names in template order, followed by the legacy names. The list can contain duplicates.</summary>
     public IReadOnlyList<LockName> All => _all;
 
-    /// <summary>The names without the former ones.</summary>
+    /// <summary>The names without the legacy names.</summary>
     public IEnumerable<LockName> Current => _all.Take(_current);
 
     /// <summary>Whether a template added no name because one of its values is missing, even if that value is optional.</summary>
@@ -33,10 +33,10 @@ internal sealed class RequestNames(ValueRules rules)
     /// <summary>The placeholder of the first of <see cref="MissingValues"/>, or null.</summary>
     public LockPlaceholder? Missing => _missingValues?[0].Placeholder;
 
-    /// <summary>Whether an earlier release took another name, or none, in place of this one.</summary>
+    /// <summary>Determines whether a previous version used a different name, or no name, instead of this one.</summary>
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
 
-    /// <summary>The lease that the handler gets. It lacks the former names, because upgrades and comparisons need the lease of one lock.</summary>
+    /// <summary>Gets the lease for the handler. It excludes the legacy names, because upgrades and comparisons require the lease of a single lock.</summary>
     /// <param name="all">The lease of <see cref="All"/>.</param>
     public ILockLease ForHandler(ILockLease all)
     {
@@ -47,7 +47,7 @@ internal sealed class RequestNames(ValueRules rules)
         return current is [var only] ? only : new JointLease(current);
     }
 
-    /// <summary>Makes former names of those that the request took before it knew its values.</summary>
+    /// <summary>Adds the names that the request acquired before model binding, and treats them as legacy names.</summary>
     public void Succeed(RequestNames guessed)
     {
         _respelled = [.. Current.Where(name => !guessed.Current.Contains(name) || guessed.IsRespelled(name))];
@@ -123,7 +123,7 @@ internal sealed class RequestNames(ValueRules rules)
         }
     }
 
-    // One usable spelling is enough. A GUID may be sent in braces, and the text of an application's type may have some.
+    // One valid spelling is sufficient. For example, a GUID can be sent in braces, and the text of a custom type can contain braces.
     private void AddBoth(LockTemplate template, PlaceholderValue[] values, string?[] texts)
     {
         var former = TryFormat(template, Array.ConvertAll(values, static value => value.Former));
@@ -138,13 +138,13 @@ internal sealed class RequestNames(ValueRules rules)
     }
 }
 
-/// <summary>The value of a placeholder. Both texts are null if there is none.</summary>
-/// <param name="Text">Its <see cref="ValueText"/>.</param>
-/// <param name="Former">Its text in releases before 0.4.</param>
-/// <param name="IsOtherValue">Whether the two texts may be different values, so that the former cannot stand in for an unusable one.</param>
+/// <summary>Represents the value of a placeholder. Both strings are null if the request has no value.</summary>
+/// <param name="Text">The canonical text, as <see cref="ValueText"/> formats it.</param>
+/// <param name="Former">The text that versions before 0.4 use.</param>
+/// <param name="IsOtherValue">Whether the two strings might be different values. The legacy text then can't replace an invalid canonical text.</param>
 internal readonly record struct PlaceholderValue(string? Text, string? Former, bool IsOtherValue = false)
 {
-    /// <summary>The texts of all elements if the value is a list of two or more, otherwise null. <see cref="Text"/> is the first of them.</summary>
+    /// <summary>The canonical text of each element if the value is a list of two or more, otherwise null. <see cref="Text"/> is the first element.</summary>
     public string?[]? Elements { get; init; }
 
     /// <summary>The exception that prevented reading the value before model binding. Null once the value is known, or if it wasn't sent.</summary>
@@ -152,7 +152,7 @@ internal readonly record struct PlaceholderValue(string? Text, string? Former, b
 
     public bool IsMissing => string.IsNullOrWhiteSpace(Text);
 
-    /// <summary>A value that has only one spelling.</summary>
+    /// <summary>Creates a value that has only one spelling.</summary>
     public static PlaceholderValue Of(string? text) => new(text, text);
 }
 

@@ -1,11 +1,11 @@
 namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>What a request does with a value that is missing or unusual.</summary>
-/// <param name="WhenMissing">From the policy.</param>
+/// <summary>Specifies how a request handles a missing or unusual placeholder value.</summary>
+/// <param name="WhenMissing">The setting of the policy.</param>
 /// <param name="AcceptsAny">See <see cref="LockPolicies.AcceptAnyValue"/>.</param>
 internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool AcceptsAny = false)
 {
-    /// <summary>Whether a request that names no lock is left to the application's binder and validation.</summary>
+    /// <summary>Whether a request without a valid lock name is left to the application's model binding and validation.</summary>
     public bool RefusesNothing => AcceptsAny && WhenMissing is WhenValueIsMissing.Proceed;
 
     /// <summary>See <see cref="LockedAttribute.OptionalValues"/>.</summary>

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>The text of a value in the name of a lock. Equal values have one text, for endpoints and messages and in every culture.</summary>
-/// <remarks>Processes exclude each other by these texts, so they are a stored format.</remarks>
+/// <summary>Formats a value for a lock name. Equal values produce the same text, for endpoints and messages and in every culture.</summary>
+/// <remarks>Processes exclude each other only if they produce the same text, so the format must never change.</remarks>
 internal static class ValueText
 {
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
@@ -23,7 +23,10 @@ internal static class ValueText
         _ => value.ToString(),
     };
 
-    /// <summary>Whether the values of the type have a text of their own. The generated one of a record changes when a property is added.</summary>
+    /// <summary>
+    /// Determines whether the type has a custom text format. The generated <c>ToString</c> of a record doesn't qualify, because it changes when a
+    /// property is added.
+    /// </summary>
     public static bool ExistsFor([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type) =>
         type.IsAssignableTo(typeof(IFormattable))
         || (type.GetMethod(nameof(ToString), Type.EmptyTypes) is { } method

@@ -4,10 +4,10 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.Core.Attributes.Providers;
 
 /// <summary>
-/// Installs the guards that refuse an attribute which nothing reads. The registration of a provider does that, because it is the one
-/// call that an application cannot forget.
+/// Registers the checks that report attributes that nothing enforces. The provider registration calls this class, because it's the one call that an
+/// application can't omit.
 /// </summary>
-/// <remarks>A provider references no framework and no adapter, so it finds them by name. The trimmer follows these constants.</remarks>
+/// <remarks>A provider doesn't reference any framework or adapter, so they're loaded by name. The trimmer recognizes these constant names.</remarks>
 internal static class AttributeGuards
 {
     public static void Add(IServiceCollection services)
@@ -21,7 +21,7 @@ internal static class AttributeGuards
     /// <summary>Prepares the adapters for an <c>IHostBuilder</c>, which calls <see cref="AddAdapters"/> only while it builds the host.</summary>
     public static void PrepareAdapters() => HostBuildHook.Subscribe();
 
-    /// <summary>Makes the attributes work in each adapter that is installed, in the recommended way.</summary>
+    /// <summary>Enables the attributes in each installed adapter, with the defaults of <c>AddRedisLocks</c>.</summary>
     public static void AddAdapters(IServiceCollection services)
     {
         if (services.Any(static service => service.ServiceType == typeof(RecommendedSetUp)))
@@ -35,7 +35,7 @@ internal static class AttributeGuards
         UnreadAttributesCheck.AddForServices(services);
     }
 
-    // Every version of an adapter has the first type. Older ones lack the second.
+    // Every version of an adapter has the first type that's loaded here. Older versions don't have the second one.
     private static void GuardEndpoints(IServiceCollection services)
     {
         if (Type.GetType("RedisLocking.ILockLeaseFeature, RedisLocking.AspNetCore") is null)

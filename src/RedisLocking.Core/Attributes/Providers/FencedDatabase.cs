@@ -1,4 +1,4 @@
 namespace RedisLocking.Core.Attributes.Providers;
 
-/// <summary>Is among the services of an application whose database remembers fencing tokens.</summary>
+/// <summary>A marker service that indicates that the application's database records fencing tokens.</summary>
 internal sealed class FencedDatabase;

@@ -5,11 +5,11 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Core.Attributes.Providers;
 
-/// <summary>Finds <c>[Locked]</c> on the classes and methods of registered services. Nothing intercepts their calls.</summary>
+/// <summary>Finds <c>[Locked]</c> on the classes and methods of registered services. It has no effect there, because their calls aren't intercepted.</summary>
 internal static class LockedServices
 {
     /// <param name="registrations">The services of the application.</param>
-    /// <param name="ofEndpoints">The metadata of all endpoints, because a method of a service can be the handler of one.</param>
+    /// <param name="ofEndpoints">The metadata of all endpoints, because a service method can be an endpoint handler.</param>
     public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> ofEndpoints) =>
         from member in FindMembers(registrations)
         where !ofEndpoints.Any(one => member.HasTemplatesOf(one.Item as LockedAttribute))
@@ -31,7 +31,7 @@ internal static class LockedServices
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A method that is trimmed is never called.")]
     private static MemberInfo[] MembersOf(Type type) => [type, .. type.GetMethods(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)];
 
-    // The adapters check controllers, pages, and the requests and handlers of MediatR.
+    // Controllers, pages, and MediatR requests and handlers are validated by their adapters.
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An interface that is trimmed is never called.")]
     private static bool HasOwnCheck(Type? type) =>
         type is not null
@@ -44,8 +44,8 @@ internal static class LockedServices
 internal sealed record LockedServiceMember(Type Service, MemberInfo Member, LockedAttribute Locked)
 {
     public string Problem =>
-        $"{(Member == Service ? Service.Name : $"{Service.Name}.{Member.Name}")} is [Locked], but the attribute takes no lock on a service. "
-        + $"Put it on the endpoint or the request, or take the lock with {nameof(ILockProvider)}.";
+        $"{(Member == Service ? Service.Name : $"{Service.Name}.{Member.Name}")} is [Locked], but the attribute has no effect on a service. "
+        + $"Move it to the endpoint or the request, or acquire the lock with {nameof(ILockProvider)}.";
 
     public bool HasTemplatesOf(LockedAttribute? other) => other is not null && other.Templates.SequenceEqual(Locked.Templates, StringComparer.Ordinal);
 }

@@ -6,7 +6,7 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.Core.Attributes.Providers;
 
-/// <summary>Finds the locks of a message by its type. The attribute of each type is read once.</summary>
+/// <summary>Runs work under the locks that a message's type declares. The attribute of each type is read once.</summary>
 internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, LockPolicies? policies, ILoggerFactory? loggers) : IMessageLocks
 {
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _byType = new();
@@ -25,12 +25,14 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         RunAsync(message, scope, WithResult(work), cancellationToken);
 
     [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
-    public Task<TResult> RunAsync<TResult>(object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default)
+    public Task<TResult> RunAsync<TResult>(
+        object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(scope);
 
-        // A singleton has the root's services. A transaction begun there would not be the one that a scoped handler uses.
-        return RunCoreAsync(message, ReferenceEquals(scope.GetService<IServiceProvider>(), root) ? null : scope, work, cancellationToken);
+        // A singleton passes the root provider. A transaction in the root scope wouldn't be the one that a scoped handler uses.
+        var isRoot = ReferenceEquals(scope.GetService<IServiceProvider>(), root);
+        return RunCoreAsync(message, isRoot ? null : scope, work, cancellationToken);
     }
 
     private static Func<CancellationToken, Task<bool>> WithResult(Func<CancellationToken, Task> work)
@@ -44,7 +46,8 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
     }
 
     [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
-    private Task<TResult> RunCoreAsync<TResult>(object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
+    private Task<TResult> RunCoreAsync<TResult>(
+        object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(message);
         ArgumentNullException.ThrowIfNull(work);
@@ -57,7 +60,12 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         }
 
         if (scope is null && ofType is { IsFenced: true })
-            throw new LockedMessageException(type, "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
+        {
+            throw new LockedMessageException(
+                type,
+                "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
+        }
+
         return ofType is null ? work(cancellationToken) : ofType.Begin(message, scope, cancellationToken).HandleAsync(work, onConflict: null);
     }
 }

@@ -6,12 +6,12 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.Core.Attributes.Providers;
 
 /// <summary>
-/// Stops the start of an application that has <c>[Locked]</c> where no installed package reads it. Such an application compiles, because
-/// every package brings the attribute.
+/// Fails startup if <c>[Locked]</c> is used where no installed package enforces it. Such an application compiles, because the attribute is available
+/// through every package.
 /// </summary>
 /// <param name="services">The application's services.</param>
-/// <param name="beforeStart">The attributes that are known before any hosted service runs. They are enumerated then.</param>
-/// <param name="afterStart">The others. Endpoints exist only once the web host has started.</param>
+/// <param name="beforeStart">The attributes to report before any hosted service starts. The sequence is evaluated at that point.</param>
+/// <param name="afterStart">The attributes to report after the host has started, because endpoints don't exist before then.</param>
 internal sealed class UnreadAttributesCheck(
     IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart) : IHostedLifecycleService
 {
@@ -66,7 +66,8 @@ internal sealed class UnreadAttributesCheck(
     private static IEnumerable<AttributeWithoutReader> OnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations
         let handler = registration.ServiceType
-        where handler is { IsConstructedGenericType: true, Namespace: "MediatR", Name: "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2" }
+        where handler is { IsConstructedGenericType: true, Namespace: "MediatR" }
+        where handler.Name is "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2"
         let request = handler.GenericTypeArguments[0]
         where request.HasLock()
         select AttributeWithoutReader.OnRequest(request, Remedy(services, AttributeWithoutReader.AddRequests, "RedisLocking.MediatR"));

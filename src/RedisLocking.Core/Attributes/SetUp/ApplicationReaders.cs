@@ -3,22 +3,23 @@ using System.Reflection;
 namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>
-/// Finds code of the application that reads the attributes. Such code was possible before it could be declared, so it is also recognized
-/// without a declaration. A correct set-up without such code never comes here.
+/// Finds application code that reads the lock attributes. Such code can predate <see cref="ReadsLockAttributesAttribute"/>, so it's also detected
+/// without that declaration. This class is used only after an attribute without a built-in reader is found.
 /// </summary>
 internal static class ApplicationReaders
 {
+    // Skips assemblies that don't reference the declaration, because loading their attributes might fail.
     public static bool AreDeclared(AttributePlaces place) =>
         Assemblies()
-            .Where(assembly => AssemblyUses.Of(assembly)?.Names(nameof(ReadsLockAttributesAttribute)) ?? true) // Attributes of others may not load.
+            .Where(assembly => AssemblyUses.Of(assembly)?.Names(nameof(ReadsLockAttributesAttribute)) ?? true)
             .SelectMany(assembly => assembly.GetCustomAttributes<ReadsLockAttributesAttribute>())
             .Any(declaration => declaration.Places.HasFlag(place));
 
-    /// <summary>Returns the name of an assembly that seems to read the attribute, or null.</summary>
+    /// <summary>Returns the name of an assembly that appears to read the attribute, or null if there's none.</summary>
     public static string? Find(AttributePlaces place, string attribute) =>
         Assemblies().FirstOrDefault(assembly => AssemblyUses.Of(assembly) is { } uses && Reads(uses, place, attribute))?.GetName().Name;
 
-    // A behavior of the application can also wrap one of ours.
+    // An application's MediatR behavior can also wrap a built-in locking behavior.
     private static bool Reads(AssemblyUses uses, AttributePlaces place, string attribute) =>
         uses.Reads($"{attribute}Attribute")
         || ((place, attribute) is (AttributePlaces.MediatRRequests, AttributeWithoutReader.Locked)
@@ -26,5 +27,7 @@ internal static class ApplicationReaders
 
     private static IEnumerable<Assembly> Assemblies() =>
         AppDomain.CurrentDomain.GetAssemblies().Where(static assembly =>
-            !assembly.IsDynamic && assembly.GetName().Name is not ("RedisLocking" or "RedisLocking.Core" or "RedisLocking.InMemory" or "RedisLocking.AspNetCore" or "RedisLocking.MediatR"));
+            !assembly.IsDynamic
+            && assembly.GetName().Name
+                is not ("RedisLocking" or "RedisLocking.Core" or "RedisLocking.InMemory" or "RedisLocking.AspNetCore" or "RedisLocking.MediatR"));
 }

@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
-/// <summary>What an assembly does with the types of the namespace <c>RedisLocking</c> and with the drivers of databases, as its metadata shows.</summary>
+/// <summary>Inspects the metadata of an assembly to determine how it uses the types in the <c>RedisLocking</c> namespace and database drivers.</summary>
 internal sealed class AssemblyUses
 {
     private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Known = [];
@@ -25,15 +25,19 @@ internal sealed class AssemblyUses
     /// <summary>The methods and classes of drivers with which it can open a connection to a database.</summary>
     public IReadOnlyList<string> Openers { get; }
 
-    /// <summary>Returns null under native AOT, which keeps no such metadata.</summary>
+    /// <summary>Gets the cached result for an assembly. Returns null under Native AOT, which doesn't retain this metadata.</summary>
     public static unsafe AssemblyUses? Of(Assembly assembly) =>
         RuntimeFeature.IsDynamicCodeSupported
-            ? Known.GetValue(assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null)
+            ? Known.GetValue(
+                assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null)
             : null;
 
     public bool Names(string type) => _named.ContainsValue(type);
 
-    /// <summary>Whether it gets a property of the type, or looks for it as in <c>GetMetadata&lt;T&gt;()</c>. Applying an attribute does neither.</summary>
+    /// <summary>
+    /// Determines whether the assembly reads a property of the type, or uses it as a type argument, as in <c>GetMetadata&lt;T&gt;()</c>. Applying an
+    /// attribute does neither.
+    /// </summary>
     public bool Reads(string type) => _read.Contains(type);
 
     // A data source is also named to configure EF Core, so only its methods count.
@@ -55,9 +59,11 @@ internal sealed class AssemblyUses
     }
 
     private static IEnumerable<EntityHandle> OwnersOfGetters(MetadataReader metadata) =>
-        metadata.MemberReferences.Select(metadata.GetMemberReference).Where(member => metadata.StringComparer.StartsWith(member.Name, "get_")).Select(member => member.Parent);
+        metadata.MemberReferences.Select(metadata.GetMemberReference)
+            .Where(member => metadata.StringComparer.StartsWith(member.Name, "get_"))
+            .Select(member => member.Parent);
 
-    // ECMA-335, II.23.2.15: a header, the number of arguments, then their types.
+    // A MethodSpec signature consists of a header, the number of type arguments, and their types (ECMA-335, II.23.2.15).
     private static IEnumerable<EntityHandle> TypeArguments(MetadataReader metadata)
     {
         for (var row = 1; row <= metadata.GetTableRowCount(TableIndex.MethodSpec); row++)

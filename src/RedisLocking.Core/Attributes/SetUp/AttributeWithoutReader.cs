@@ -4,10 +4,10 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
-/// <summary>An attribute that no part of RedisLocking reads. It is refused, unless the application reads it with its own code.</summary>
-/// <param name="Place">Where it stands.</param>
+/// <summary>Represents an attribute that no part of RedisLocking enforces. That's an error, unless application code reads the attribute.</summary>
+/// <param name="Place">The kind of code that has the attribute.</param>
 /// <param name="Name"><see cref="Locked"/>, <see cref="Idempotent"/> or <see cref="Fenced"/>.</param>
-/// <param name="Problem">Whole sentences that name the attribute's owner and the remedy.</param>
+/// <param name="Problem">The error message, which identifies the code that has the attribute and how to fix it.</param>
 internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name, string Problem)
 {
     public const string Locked = "Locked";
@@ -24,20 +24,21 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         AttributePlaces.MediatRRequests, NameOn(request),
         $"The request {request.FullName} is [{NameOn(request)}], but the pipeline of MediatR takes no locks. {remedy}");
 
-    /// <summary>The attribute to report for a type that asks for a lock.</summary>
+    /// <summary>Gets the name of the attribute to report for a type that requires a lock.</summary>
     public static string NameOn(Type type) => type.IsFenced() ? Fenced : Locked;
 
-    /// <exception cref="InvalidOperationException">Some are refused. The message names each of them.</exception>
+    /// <exception cref="InvalidOperationException">At least one attribute has no effect. The message lists all of them.</exception>
     public static void Refuse(IServiceProvider services, params IEnumerable<AttributeWithoutReader> attributes)
     {
-        if (attributes.Distinct().Select(attribute => attribute.FindRefusal(services)).OfType<string>().ToList() is { Count: > 0 } refusals)
-            throw new InvalidOperationException(string.Join(Environment.NewLine, refusals));
+        var errors = attributes.Distinct().Select(attribute => attribute.FindRefusal(services)).OfType<string>().ToList();
+        if (errors.Count > 0)
+            throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
     }
 
-    /// <summary>Returns the text of the refusal, or null if the application reads the attribute. If it only seems to, a warning is logged.</summary>
+    /// <summary>Returns the error message, or null if the application reads the attribute. If it only appears to read it, a warning is logged.</summary>
     public string? FindRefusal(IServiceProvider services)
     {
-        // Code that takes the locks itself does not begin transactions.
+        // Application code that acquires the locks doesn't begin fenced transactions.
         if (Name == Fenced)
             return Problem;
         if (ApplicationReaders.AreDeclared(Place))

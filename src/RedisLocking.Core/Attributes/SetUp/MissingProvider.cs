@@ -4,7 +4,8 @@ namespace RedisLocking.Core.Attributes.SetUp;
 
 internal static class MissingProvider
 {
-    /// <exception cref="InvalidOperationException">The application has no provider. The message has the line to add.</exception>
+    /// <summary>Gets the registered lock provider.</summary>
+    /// <exception cref="InvalidOperationException">No provider is registered. The message includes the call to add.</exception>
     public static ILockProvider Require(IServiceProvider services) =>
         services.GetService<ILockProvider>()
         ?? throw new InvalidOperationException(

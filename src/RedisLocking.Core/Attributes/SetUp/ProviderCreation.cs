@@ -3,10 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>
-/// Tells the start of a host whether it may ask for a provider. Creating one may call the application's factory of a Redis client, which
-/// blocks or throws while Redis is missing.
+/// Indicates whether startup code can resolve a provider. Creating a provider might call the application's Redis client factory, which can block or
+/// throw while Redis is unavailable.
 /// </summary>
-/// <param name="key">The service key of the provider, if it has one.</param>
+/// <param name="key">The service key of the provider, if any.</param>
 /// <param name="callsApplication">Whether the application supplies the client, or has no connection string.</param>
 internal sealed class ProviderCreation(object? key, bool callsApplication)
 {
@@ -14,12 +14,13 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     private volatile bool _mayBlock = callsApplication;
 
     /// <summary>
-    /// Runs a step of the start that asks for the provider or its store. It is left out if it would call the application's factory, or wait for
-    /// it. During a build there may be no Redis at all.
+    /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, and
+    /// during build-time document generation, when Redis might not exist.
     /// </summary>
     public static void IfReady(IServiceProvider services, Action step, object? key = null)
     {
-        if (Find(services, key) is not { } creation || !(creation._mayBlock || BuildTime.IsNow))
+        var isSkipped = Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsNow);
+        if (!isSkipped)
             step();
     }
 

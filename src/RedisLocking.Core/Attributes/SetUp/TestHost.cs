@@ -3,18 +3,18 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
-/// <summary>Tells whether the services belong to a test. <c>AddTestLocking</c> registers it.</summary>
+/// <summary>Detects whether the application runs in a test. <c>AddTestLocking</c> registers this class as a marker service.</summary>
 internal sealed class TestHost
 {
     private static readonly Type? TestServer = Type.GetType("Microsoft.AspNetCore.TestHost.TestServer, Microsoft.AspNetCore.TestHost");
 
     public static bool HasTestLocks(IServiceProvider services) => services.GetService<TestHost>() is not null;
 
-    /// <summary>Whether a test has built the services without a host, so that the calls on the host's builder have not run.</summary>
+    /// <summary>Determines whether a test built the services without a host, so that the calls on the host builder haven't run.</summary>
     public static bool SkipsHost(IServiceProvider services) => HasTestLocks(services) && services.GetService<IHostEnvironment>() is null;
 
-    /// <summary>Whether the host has the test server of ASP.NET Core, which no client outside of its process can reach.</summary>
-    /// <remarks>Where that type does not exist, as in production, this does not create the server.</remarks>
+    /// <summary>Determines whether the host uses ASP.NET Core's <c>TestServer</c>, which can't be reached from outside the process.</summary>
+    /// <remarks>If the <c>TestServer</c> type isn't available, as in production, the server isn't resolved.</remarks>
     public static bool HasTestServer(IServiceProvider services) =>
         TestServer is not null
         && Type.GetType("Microsoft.AspNetCore.Hosting.Server.IServer, Microsoft.AspNetCore.Hosting.Server.Abstractions") is { } server
