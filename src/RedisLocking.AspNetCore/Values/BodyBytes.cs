@@ -2,12 +2,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>The body as bytes, read once and within a limit. The handler reads the same bytes again.</summary>
+/// <summary>Reads a request body up to a size limit, and leaves it readable for the handler.</summary>
 internal static class BodyBytes
 {
     private const int FirstBuffer = 1024;
 
-    // A client can announce a large body without sending it.
+    // Limits the initial allocation, because a client can declare a large Content-Length without sending the body.
     private const int LargestFirstBuffer = 1024 * 1024;
 
     /// <exception cref="UnusableRequestException">The body is larger than the limit.</exception>
@@ -34,7 +34,7 @@ internal static class BodyBytes
 
     private static async ValueTask<ArraySegment<byte>> ReadAsync(Stream body, int maxBytes, long? length, CancellationToken cancellationToken)
     {
-        // One byte more than is expected, so that the end is seen without growing.
+        // Allocate one extra byte, so that the end of the stream is detected without growing the buffer.
         var buffer = new byte[(int)Math.Min(length ?? FirstBuffer, Math.Min(maxBytes, LargestFirstBuffer)) + 1];
         var filled = 0;
         while (await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false) is var read and > 0)

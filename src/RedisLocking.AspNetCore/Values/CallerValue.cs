@@ -5,11 +5,13 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Reads a claim, a cookie, or the result of a function of the application. No binder changes these, and messages can use them too.</summary>
+/// <summary>
+/// Reads a claim, a cookie, or the result of an <c>AddValue</c> function. Model binding doesn't affect these values, and messages can also use them.
+/// </summary>
 internal static class CallerValue
 {
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
-    /// <exception cref="FormatException">The placeholder names a function that is not registered.</exception>
+    /// <exception cref="FormatException">The placeholder refers to a function that isn't registered.</exception>
     public static Func<HttpContext, string?> ReaderOf(LockPlaceholder placeholder, LockingOptions options) => PlaceholderSources.Find(placeholder.Source) switch
     {
         PlaceholderSource.Claim => context => ReadClaim(context.User, placeholder),
@@ -24,11 +26,14 @@ internal static class CallerValue
 
     private static string? ReadClaim(ClaimsPrincipal user, LockPlaceholder placeholder)
     {
-        // JWT handlers rename 'sub' by default.
-        var values = Claims(user, placeholder.Path) is { Length: > 0 } found ? found : placeholder.Path is "sub" ? Claims(user, ClaimTypes.NameIdentifier) : [];
+        var values = Claims(user, placeholder.Path);
+
+        // JWT handlers map the 'sub' claim to NameIdentifier by default.
+        if (values.Length == 0 && placeholder.Path is "sub")
+            values = Claims(user, ClaimTypes.NameIdentifier);
         return values.Length <= 1 ? values.FirstOrDefault() : throw new LockTemplateValueException(placeholder, "occurs more than once");
     }
 
-    // A token may have one value under both names.
+    // Equal claims are treated as one, because a JWT can contain the same value under both claim types.
     private static string[] Claims(ClaimsPrincipal user, string type) => [.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)];
 }

@@ -6,15 +6,18 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Reads a form with ASP.NET Core's own limits. The handler gets the same form, and can also read the body itself.</summary>
+/// <summary>Reads a form within ASP.NET Core's limits. The handler receives the same form, and can also read the body.</summary>
 internal static class FormBody
 {
-    /// <summary>Same as <c>HasFormContentType</c>, which throws after a wrong antiforgery token.</summary>
+    /// <summary>Determines whether the request has a form. Unlike <c>HasFormContentType</c>, it doesn't throw after antiforgery validation fails.</summary>
     public static bool IsForm(HttpRequest request) =>
         MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
-        && (type.MediaType.Equals("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase) || type.MediaType.Equals("multipart/form-data", StringComparison.OrdinalIgnoreCase));
+        && (type.MediaType.Equals("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase)
+            || type.MediaType.Equals("multipart/form-data", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>For a form that no placeholder needs. Returns null for an upload, which the handler may stream, and for a form that it will refuse.</summary>
+    /// <summary>
+    /// Reads a form that no placeholder requires. Returns null for a multipart upload, which the handler might stream, and for an invalid form.
+    /// </summary>
     public static async ValueTask<IFormCollection?> ReadIfHarmlessAsync(HttpContext context)
     {
         if (IsMultipart(context.Request))
@@ -30,15 +33,15 @@ internal static class FormBody
         }
     }
 
-    /// <exception cref="UnusableRequestException">The body is not a form, or the handler would not accept it.</exception>
+    /// <exception cref="UnusableRequestException">The body isn't a valid form, or antiforgery validation has failed.</exception>
     public static async ValueTask<IFormCollection> ReadAsync(HttpContext context)
     {
-        // Reading the form would then throw an exception that looks like a mistake of the application.
+        // After antiforgery validation fails, reading the form throws an exception that looks like an application error.
         if (context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
             throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The form's anti-forgery token is not valid.");
 
         if (!context.Request.HasFormContentType)
-            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be a form, with a content type that says so.");
+            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be a form, with a matching Content-Type header.");
 
         try
         {
@@ -48,7 +51,7 @@ internal static class FormBody
         }
         catch (Exception broken) when (broken is InvalidDataException or (IOException and not BadHttpRequestException))
         {
-            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body is not a valid form, or larger than forms may be.");
+            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body is not a valid form, or exceeds the form limits.");
         }
     }
 
@@ -65,7 +68,8 @@ internal static class FormBody
         var body = request.Body;
         var start = body.Position;
 
-        // The form is read from a stream that cannot seek. Otherwise its files would share the position of the body, and a handler could not read two of them at once.
+        // Read the form from a non-seekable stream. Otherwise its files would share the position of the body, and a handler couldn't read two of them
+        // concurrently.
         var once = PipeReader.Create(body, new StreamPipeReaderOptions(leaveOpen: true)).AsStream(leaveOpen: false);
         try
         {

@@ -6,16 +6,16 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Reads the bytes of a JSON body. The handler can read it again.</summary>
+/// <summary>Reads the bytes of a JSON body, and leaves the body readable for the handler.</summary>
 internal static class JsonBody
 {
     /// <exception cref="UnusableRequestException">The content type is not JSON in UTF-8, or the body is too large or can't be read.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {
         if (!IsJsonInUtf8(request))
-            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be JSON in UTF-8, with a content type that says so.");
+            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be UTF-8 JSON, with a matching Content-Type header.");
         if (request.ContentLength > maxBytes)
-            throw CreateTooLargeException(maxBytes);
+            throw BodyBytes.TooLarge(maxBytes);
 
         try
         {
@@ -46,7 +46,7 @@ internal static class JsonBody
         if (result.Buffer.Length > maxBytes)
         {
             reader.AdvanceTo(result.Buffer.Start);
-            throw CreateTooLargeException(maxBytes);
+            throw BodyBytes.TooLarge(maxBytes);
         }
 
         var bytes = result.Buffer.ToArray();
@@ -54,9 +54,6 @@ internal static class JsonBody
         request.Body = new MemoryStream(bytes, writable: false);
         return bytes;
     }
-
-    private static UnusableRequestException CreateTooLargeException(int maxBytes) =>
-        new(StatusCodes.Status413PayloadTooLarge, $"The body must not be larger than {maxBytes} bytes.");
 
     private static bool IsJsonInUtf8(HttpRequest request) =>
         MediaTypeHeaderValue.TryParse(request.ContentType, out var type)

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>
-/// Finds the value that the handler's own binder reads. It uses the same options for the case of names. If a property
-/// occurs twice, the last one counts, and a later object replaces an earlier one.
+/// Reads the value of a placeholder from a JSON body in the same way as model binding. It uses the same case sensitivity. If a property occurs twice,
+/// the last occurrence is used, even if it's an object.
 /// </summary>
 internal sealed class JsonValue
 {
@@ -21,10 +21,15 @@ internal sealed class JsonValue
         _placeholder = placeholder;
         _names = placeholder.Path.Split('.');
         _ignoresCase = json.PropertyNameCaseInsensitive;
-        _options = new JsonReaderOptions { AllowTrailingCommas = json.AllowTrailingCommas, CommentHandling = json.ReadCommentHandling, MaxDepth = json.MaxDepth };
+        _options = new JsonReaderOptions
+        {
+            AllowTrailingCommas = json.AllowTrailingCommas,
+            CommentHandling = json.ReadCommentHandling,
+            MaxDepth = json.MaxDepth,
+        };
     }
 
-    /// <summary>The scalar at the path, as text. Null if it is missing or null.</summary>
+    /// <summary>Reads the scalar at the placeholder's path. Returns null if it's missing or null.</summary>
     /// <exception cref="UnusableRequestException">The body is not JSON.</exception>
     /// <exception cref="LockTemplateValueException">The value is an array or an object.</exception>
     public SentText? Read(ReadOnlySpan<byte> body)
@@ -39,14 +44,14 @@ internal sealed class JsonValue
             var root = reader;
             while (reader.Read())
             {
-                // Read to the end, because the handler refuses JSON with a mistake further on.
+                // Read to the end, because model binding also rejects JSON that has an error after the value.
             }
 
             return Find(root);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
-            // The reader throws InvalidOperationException for text that is not UTF-8, and for half of a surrogate pair.
+            // The reader throws InvalidOperationException for invalid UTF-8 and for an unpaired surrogate.
             throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body is not valid JSON.");
         }
     }
@@ -101,7 +106,7 @@ internal sealed class JsonValue
 
     private static SentText Literal(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
 
-    // 5, 5.0 and 5e0 are the same number for a handler, so they name the same lock.
+    // A handler receives the same number for 5, 5.0, and 5e0, so they must produce the same lock name.
     private static string Canonical(ref Utf8JsonReader reader)
     {
         if (reader.TryGetDecimal(out var exact))

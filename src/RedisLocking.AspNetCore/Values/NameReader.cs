@@ -6,7 +6,7 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Fills the templates of an endpoint with the values of a request: first as they were sent, and then as they were bound.</summary>
+/// <summary>Formats the lock names of an endpoint, first from the raw values of a request and then from its bound values.</summary>
 internal sealed class NameReader
 {
     private readonly (LockTemplate Template, RequestValue[] Values)[] _templates;
@@ -14,7 +14,7 @@ internal sealed class NameReader
     private readonly bool _isBodyChecked;
     private readonly bool _requiresBody;
 
-    /// <exception cref="FormatException">A template is wrong, or has a placeholder that the endpoint's requests cannot fill.</exception>
+    /// <exception cref="FormatException">A template is invalid, or has a placeholder that the endpoint's requests can't provide.</exception>
     public NameReader(IEnumerable<string> templates, EndpointBindings bindings, ValueRules rules)
     {
         _templates =
@@ -40,18 +40,23 @@ internal sealed class NameReader
 
     public bool ReadsJson { get; }
 
-    /// <summary>Whether <see cref="Correct"/> can see any of the values.</summary>
+    /// <summary>Whether <see cref="Correct"/> can check at least one value after model binding.</summary>
     public bool IsChecked { get; }
 
-    /// <summary>Reads the body if it contains a part of a name. The endpoint can read the body again.</summary>
+    /// <summary>Reads the raw values. The body is read only if a placeholder might come from it, and remains readable for the endpoint.</summary>
     /// <exception cref="UnusableRequestException">The body is invalid.</exception>
     /// <exception cref="LockTemplateValueException">A value is invalid.</exception>
-    public ValueTask<RequestValues> ReadAsync(HttpContext context, int maxBodyBytes) =>
-        (ReadsForm || ReadsJson) && (_requiresBody || MayHaveBody(context)) ? ReadWithBodyAsync(context, maxBodyBytes)
-        : _mayComeFromForm && FormBody.IsForm(context.Request) ? ReadBesideFormAsync(context)
-        : new ValueTask<RequestValues>(Read(context, body: default));
+    public ValueTask<RequestValues> ReadAsync(HttpContext context, int maxBodyBytes)
+    {
+        var hasBodyPlaceholder = ReadsForm || ReadsJson;
+        if (hasBodyPlaceholder && (_requiresBody || MayHaveBody(context)))
+            return ReadWithBodyAsync(context, maxBodyBytes);
+        if (_mayComeFromForm && FormBody.IsForm(context.Request))
+            return ReadBesideFormAsync(context);
+        return new ValueTask<RequestValues>(Read(context, body: default));
+    }
 
-    /// <summary>Replaces the values that the handler gets differently. Returns whether there were any.</summary>
+    /// <summary>Replaces each value that differs from the bound value. Returns whether any value was replaced.</summary>
     /// <exception cref="LockTemplateValueException">A claim has multiple values.</exception>
     public bool Correct(HttpContext context, RequestValues values, BoundArguments arguments)
     {
@@ -72,6 +77,7 @@ internal sealed class NameReader
         return hasChanged;
     }
 
+    /// <summary>Formats the lock names from the current values.</summary>
     /// <exception cref="UnusableRequestException">A value is missing because the body is invalid.</exception>
     /// <exception cref="LockTemplateValueException">A value is missing or invalid.</exception>
     public RequestNames Name(RequestValues values)
@@ -85,13 +91,13 @@ internal sealed class NameReader
         return names;
     }
 
-    /// <summary>Same as <see cref="Name"/>, but returns null if the binder may still make usable values of those that are not.</summary>
+    /// <summary>Formats the lock names before model binding. Returns null if a missing or invalid value might still be provided by model binding.</summary>
     /// <inheritdoc cref="Name" path="/exception"/>
     public RequestNames? Guess(RequestValues values)
     {
         try
         {
-            // Some endpoints never have their values before binding, and must not pay for an exception.
+            // Some endpoints never have their values before model binding, so avoid the cost of an exception for them.
             return NeedsBinder(values) ? null : Name(values);
         }
         catch (LockTemplateValueException unusable) when (Values.Any(value => value.IsChecked && value.Placeholder == unusable.Placeholder))
@@ -159,7 +165,7 @@ internal sealed class NameReader
         }
         catch (BadHttpRequestException) when (_isBodyChecked && Rules.RefusesNothing)
         {
-            // The binder gets the same exception.
+            // Model binding gets the same exception, and the application handles it.
         }
 
         return Read(context, body);
@@ -195,7 +201,7 @@ internal sealed class NameReader
     }
 }
 
-/// <summary>The values of one request.</summary>
-/// <param name="OfTemplates">For each template, those of its placeholders.</param>
-/// <param name="Unreadable">Why a value could not be read. The binder may understand more than we do.</param>
+/// <summary>Contains the placeholder values of one request.</summary>
+/// <param name="OfTemplates">The values of each template's placeholders.</param>
+/// <param name="Unreadable">The first failure to read a value. Model binding might still be able to read it.</param>
 internal readonly record struct RequestValues(PlaceholderValue[][] OfTemplates, Exception? Unreadable);

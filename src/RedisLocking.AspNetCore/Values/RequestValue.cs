@@ -9,15 +9,18 @@ namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Reads the value of one placeholder from a request.</summary>
 /// <param name="placeholder">The placeholder.</param>
-/// <param name="ofHandler">How the handler gets the value.</param>
+/// <param name="ofHandler">Describes how the handler receives the value.</param>
 internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue ofHandler)
 {
     public LockPlaceholder Placeholder => placeholder;
 
-    /// <summary>Whether the value is compared with the one that the handler gets.</summary>
+    /// <summary>Whether the value is read again after model binding, and compared with the initial value.</summary>
     public virtual bool IsChecked => ofHandler.Bound.Length > 0;
 
-    /// <summary>Whether two spellings of one value may take two locks. A modifier that changes text says that the value is text.</summary>
+    /// <summary>
+    /// Whether equal values with different spellings might acquire different locks. A modifier that changes the text implies that the value is a
+    /// string.
+    /// </summary>
     public bool HasUnknownType => !IsChecked && ofHandler.Binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
 
     public bool IsNotInModel => ofHandler.Binding == Binding.NotInModel;
@@ -28,7 +31,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
     /// <summary>Whether the value is part of the form or of the JSON body.</summary>
     public bool IsInBody => placeholder.Source is "form" or "body";
 
-    /// <summary>Whether the handler would prefer a field of a form to the source of the placeholder.</summary>
+    /// <summary>Whether model binding can read the value from a form field instead of the placeholder's source.</summary>
     public virtual bool MayComeFromForm => false;
 
     /// <summary>Creates the reader for a placeholder.</summary>
@@ -78,7 +81,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
         var hasParameter = false;
         foreach (var input in ofHandler.Bound)
         {
-            // Beside a parameter of the handler that runs, the property of a model is another value.
+            // If the selected handler has a parameter with the name, a model property with that name is an unrelated value.
             if (!input.IsAmong(arguments) || (hasParameter && !input.IsParameter))
                 continue;
 
@@ -93,11 +96,11 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
     private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : ofHandler.Binding?.TextOf(sent) ?? sent.Text;
 
-    // If there are several values, only the binder can tell which one the handler gets.
+    // If a key has multiple values, only model binding can determine which one the handler receives.
     private string Single(StringValues values) =>
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
-    /// <summary>If the handler finds its value in another place than the placeholder names, the locks of both values are taken.</summary>
+    /// <summary>A route, query, header, or form value. If model binding prefers a value from another location, both values are locked.</summary>
     private sealed class FromKeys(LockPlaceholder placeholder, ValuePlace[] named, HandlerValue bound, bool isMvc) : RequestValue(placeholder, bound)
     {
         private readonly ValuePlace[] _ofBinder = bound.Places;
@@ -108,13 +111,16 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
         {
             var (place, values) = First(named, context.Request, body.Form);
 
-            // A checkbox that is set also sends the hidden field beside it.
+            // A selected checkbox also sends the value of its hidden field.
             var sent = isMvc && values is ["true", "false"] ? "true" : Single(values);
             var (preferred, found) = First(_ofBinder, context.Request, body.Form);
-            var culture = isMvc ? (preferred ?? place)?.CultureInMvc(body.Form) : null;
+            if ((preferred ?? place) is not { } location)
+                return default;
+
+            var culture = isMvc ? location.CultureInMvc(body.Form) : CultureInfo.InvariantCulture;
             var taken = found is [{ } first, ..] ? first : sent;
-            var text = TextOf(new SentText(taken, culture ?? CultureInfo.InvariantCulture));
-            return (preferred ?? place) is null ? default : new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, taken != sent);
+            var text = TextOf(new SentText(taken, culture));
+            return new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, IsOtherValue: taken != sent);
         }
 
         private static (ValuePlace? Place, StringValues Values) First(ValuePlace[] places, HttpRequest request, IFormCollection? form)
@@ -155,7 +161,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
             body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(TextOf(sent), sent.Text) : default;
     }
 
-    /// <summary>A property of a locked request class. As in a message, it has no value before the object exists.</summary>
+    /// <summary>A property of a locked request class. It has no value until the request object is bound.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "FastEndpoints binds the same properties.")]
     private sealed class FromProperty(LockPlaceholder placeholder, Type request) : RequestValue(placeholder, HandlerValue.Unknown)
     {
@@ -170,5 +176,5 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
     }
 }
 
-/// <summary>What was read of the body of a request.</summary>
+/// <summary>Contains the form or the JSON that was read from the request body.</summary>
 internal readonly record struct RequestBody(IFormCollection? Form, ReadOnlyMemory<byte>? Json);

@@ -1,6 +1,6 @@
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>The request does not name its lock. The client gets the message, which names a placeholder or a rule and never a value.</summary>
+/// <summary>Indicates that a lock name can't be read from the request. The message is sent to the client, so it must never contain a request value.</summary>
 internal sealed class UnusableRequestException(int statusCode, string message) : Exception(message)
 {
     public int StatusCode => statusCode;

@@ -6,14 +6,14 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>A key in the route, the query, the headers or the form.</summary>
+/// <summary>Identifies a key in the route, the query string, the headers, or the form.</summary>
 internal sealed record ValuePlace(string Source, string Key)
 {
     private readonly PlaceholderSource? _source = PlaceholderSources.Find(Source);
 
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
     /// <param name="request">The request.</param>
-    /// <param name="form">Its form, if that was read.</param>
+    /// <param name="form">The form of the request, or null if it wasn't read.</param>
     public StringValues Read(HttpRequest request, IFormCollection? form) => _source switch
     {
         PlaceholderSource.Route => request.RouteValues[Key] is { } value ? Convert.ToString(value, CultureInfo.InvariantCulture) : null,
@@ -25,7 +25,10 @@ internal sealed record ValuePlace(string Source, string Key)
     };
 #pragma warning restore CS8524
 
-    /// <summary>MVC reads a form in the culture of its request, except for the fields that its tag helpers list.</summary>
-    public CultureInfo CultureInMvc(IFormCollection? form) =>
-        Source is "form" && form?["__Invariant"].Contains(Key, StringComparer.OrdinalIgnoreCase) is false ? CultureInfo.CurrentCulture : CultureInfo.InvariantCulture;
+    /// <summary>Gets the culture that MVC uses for this value. Form fields use the request culture, unless a tag helper lists them as invariant.</summary>
+    public CultureInfo CultureInMvc(IFormCollection? form)
+    {
+        var isLocalized = Source is "form" && form?["__Invariant"].Contains(Key, StringComparer.OrdinalIgnoreCase) is false;
+        return isLocalized ? CultureInfo.CurrentCulture : CultureInfo.InvariantCulture;
+    }
 }

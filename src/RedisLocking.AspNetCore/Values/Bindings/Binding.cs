@@ -6,15 +6,15 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Turns what a client has sent into the text of the value that the handler gets.</summary>
+/// <summary>Converts a raw or bound request value to the canonical text that's used in a lock name.</summary>
 internal sealed class Binding
 {
-    public const string Trimmed = "If a member was trimmed, the type of the value counts as unknown, and the start warns of that.";
+    public const string Trimmed = "If a member was trimmed, the type of the value is treated as unknown, and a warning is logged at startup.";
 
-    /// <summary>The binding of a string.</summary>
+    /// <summary>The binding for a string, which is used unchanged.</summary>
     public static readonly Binding AsSent = new(parse: null, typeof(string));
 
-    /// <summary>Stands for a value that the handler's model does not have.</summary>
+    /// <summary>A sentinel for a value that the handler's model doesn't have.</summary>
     public static readonly Binding NotInModel = new(parse: null, typeof(string));
 
     private readonly Func<SentText, object?>? _parse;
@@ -32,38 +32,49 @@ internal sealed class Binding
             return;
 
         _hasCustomText = ValueText.ExistsFor(type) && type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
-        if (type.BaseType == typeof(object) || type.IsValueType)
-            _wrapped = type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic) is [var only] && IsBuiltIn(only.FieldType) ? only : null;
+        if (type.BaseType != typeof(object) && !type.IsValueType)
+            return;
+
+        var fields = type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+        if (fields is [var only] && IsBuiltIn(only.FieldType))
+            _wrapped = only;
     }
 
     public bool Parses => _parse is not null;
 
-    /// <summary>Returns null if the values of the type have no text that could name a lock.</summary>
-    /// <param name="type">The type that the handler gets, without <see cref="Nullable"/>.</param>
-    /// <param name="parse">Does what the binder does. It may throw or return null. Null if that is unknown.</param>
-    public static Binding? Of(Type type, Func<SentText, object?>? parse) =>
-        new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasCustomText: true, Parses: true } or { _wrapped: not null }) and var usable ? usable : null;
+    /// <summary>Creates the binding for a type, or returns null if its values have no text that can be used in a lock name.</summary>
+    /// <param name="type">The type that the handler receives, without <see cref="Nullable"/>.</param>
+    /// <param name="parse">Parses a value as model binding does, and can throw or return null. Null if the parser is unknown.</param>
+    public static Binding? Of(Type type, Func<SentText, object?>? parse)
+    {
+        var binding = new Binding(parse, type);
+        var hasText = binding._isBuiltIn || (binding._hasCustomText && binding.Parses) || binding._wrapped is not null;
+        return hasText ? binding : null;
+    }
 
-    /// <summary>A text that the binder refuses stays as it is.</summary>
+    /// <summary>Gets the canonical text of a raw value. A value that can't be parsed is returned unchanged.</summary>
     public string TextOf(SentText sent) => TryParse(sent) is { } value ? TextOf(value, sent.IsJsonLiteral) ?? sent.Text : sent.Text;
 
-    /// <summary>Returns null if no text identifies the value.</summary>
+    /// <summary>Gets the canonical text of a bound value, or null if no text identifies it.</summary>
     public string? TextOfBound(object value) => TextOf(value, isJsonLiteral: null);
 
     private static bool IsBuiltIn(Type type) =>
         type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
 
-    // After binding, it is unknown whether JSON had the value as a string or as a literal.
+    // isJsonLiteral is null for a bound value, which the JSON might have contained as a string or as a literal.
     private string? TextOf(object value, bool? isJsonLiteral)
     {
         if (_isBuiltIn)
             return ValueText.Of(value);
 
-        // The ToString of an application's type may hide a part of the value, and two values must not get one lock.
-        if (_hasCustomText && ValueText.Of(value) is { } text
-            && (isJsonLiteral is { } asSent ? IsTextOf(value, text, asSent) : IsTextOf(value, text, false) || IsTextOf(value, text, true)))
+        // A custom ToString might omit part of the value. Use it only if it round-trips, so that different values never share a lock.
+        if (_hasCustomText && ValueText.Of(value) is { } text)
         {
-            return text;
+            var roundTrips = isJsonLiteral is { } isLiteral
+                ? IsTextOf(value, text, isLiteral)
+                : IsTextOf(value, text, isJsonLiteral: false) || IsTextOf(value, text, isJsonLiteral: true);
+            if (roundTrips)
+                return text;
         }
 
         return _wrapped?.GetValue(value) is { } inner ? ValueText.Of(inner) : null;
@@ -80,13 +91,13 @@ internal sealed class Binding
         }
         catch (Exception refusal) when (refusal is not OutOfMemoryException)
         {
-            return null; // A converter of the application may throw anything. The binder meets the same, and answers.
+            return null; // An application's converter can throw any exception. Model binding then fails in the same way, and reports it.
         }
     }
 }
 
-/// <summary>A value as the client has sent it.</summary>
-/// <param name="Text">The text, without the escapes of its source.</param>
-/// <param name="Culture">The culture in which the binder reads it.</param>
-/// <param name="IsJsonLiteral">Whether it is a number or a boolean of JSON.</param>
+/// <summary>Represents a value as the client sent it.</summary>
+/// <param name="Text">The decoded text.</param>
+/// <param name="Culture">The culture that model binding uses to parse it.</param>
+/// <param name="IsJsonLiteral">Whether it's a JSON number or Boolean.</param>
 internal readonly record struct SentText(string Text, CultureInfo Culture, bool IsJsonLiteral = false);

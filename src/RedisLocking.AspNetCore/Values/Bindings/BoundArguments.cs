@@ -2,22 +2,22 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>What the framework has bound for a handler. Each framework fills only some of the members.</summary>
+/// <summary>Contains the values that a framework has bound for a handler. Each framework sets only some of the properties.</summary>
 internal readonly record struct BoundArguments
 {
     /// <summary>The arguments of a minimal API.</summary>
     public IList<object?>? ByPosition { get; init; }
 
-    /// <summary>The arguments of an action, or of the handler of a page.</summary>
+    /// <summary>The arguments of a controller action or a page handler.</summary>
     public IDictionary<string, object?>? ByName { get; init; }
 
-    /// <summary>The object whose properties are bound: a controller, a page model, or the request of FastEndpoints.</summary>
+    /// <summary>The object with bound properties: a controller, a page model, or a FastEndpoints request.</summary>
     public object? Owner { get; init; }
 
-    /// <summary>The handler that a page has chosen.</summary>
+    /// <summary>The page handler that was selected.</summary>
     public object? PageHandler { get; init; }
 
-    /// <summary>The keys that MVC has found.</summary>
+    /// <summary>The model state, which indicates the keys that MVC found in the request.</summary>
     public ModelStateDictionary? ModelState { get; init; }
 
     /// <summary>Whether the arguments were already checked before the application's action filters or page filters ran.</summary>

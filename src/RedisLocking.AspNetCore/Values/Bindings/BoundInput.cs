@@ -5,21 +5,21 @@ using Microsoft.Extensions.Primitives;
 namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Reads the value of a placeholder from the bound arguments.</summary>
-/// <param name="input">The parameter or property that gets the value.</param>
-/// <param name="binding">Gives the text of its values.</param>
-/// <param name="keys">Its keys in a form, the route or the query. Empty for a part of a JSON body.</param>
+/// <param name="input">The parameter or property that receives the value.</param>
+/// <param name="binding">Converts its values to text.</param>
+/// <param name="keys">Its keys in the form, the route, or the query string. Empty for a property of a JSON body.</param>
 internal sealed class BoundInput(HandlerInput input, Binding binding, string[] keys)
 {
     private readonly object? _default = DefaultOf(input.Type);
 
-    /// <summary>Whether it is a value by itself, and not a part of a model.</summary>
+    /// <summary>Whether the input is a top-level value rather than a property of a model.</summary>
     public bool IsParameter => keys is [_];
 
     public bool IsAmong(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
 
     /// <summary>Gets the text of the value, or of each element of a list. The result is empty if the handler receives no value.</summary>
     /// <param name="arguments">The arguments.</param>
-    /// <param name="mayBeSent">False only if the request is known to have no value where the placeholder looks.</param>
+    /// <param name="mayBeSent">False only if the request is known to have no value in the placeholder's source.</param>
     public StringValues GetTexts(BoundArguments arguments, bool mayBeSent)
     {
         var value = TryRead(arguments);
@@ -28,17 +28,22 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
         if (value is null)
             return StringValues.Empty;
 
-        // A binder leaves a 0 where it has found nothing. Otherwise all requests without a value would share one lock.
+        // Model binding leaves the default if it finds no value. Treat that as missing, or all such requests would share one lock.
         var isUnset = value.Equals(_default) && !(WasFound(arguments) ?? mayBeSent);
         return isUnset ? StringValues.Empty : new StringValues(GetText(value));
     }
 
-    private string? GetText(object value) => binding.TextOfBound(value) is var text && string.IsNullOrWhiteSpace(text) ? null : text;
+    private string? GetText(object value)
+    {
+        var text = binding.TextOfBound(value);
+        return string.IsNullOrWhiteSpace(text) ? null : text;
+    }
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value type needs no constructor.")]
     private static object? DefaultOf(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
+    // Returns null if the model state can't show whether the value was sent.
     private bool? WasFound(BoundArguments arguments) =>
         keys is [] || arguments.ModelState is not { } found ? null : keys.Any(key => found[key] is { AttemptedValue: [_, ..], Errors: [] });
 
@@ -50,7 +55,7 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
         }
         catch (Exception incomplete) when (incomplete is not OutOfMemoryException)
         {
-            return null; // A getter of the application may throw for a model that is not validated yet.
+            return null; // An application's getter can throw for a model that isn't validated yet.
         }
     }
 }

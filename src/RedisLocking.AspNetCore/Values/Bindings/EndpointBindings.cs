@@ -15,25 +15,41 @@ using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Finds where and how the handler of an endpoint gets the value of a placeholder.</summary>
+/// <summary>Determines where and how the handler of an endpoint receives the value of a placeholder.</summary>
 internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider services)
 {
     private static readonly string[] SourcesOfMvc = ["form", "route", "query"];
 
-    private readonly HandlerInput[] _inputs =
-        [.. HandlerInputs.Of(endpoint, services).Select(input => endpoint.Metadata.GetMetadata<ShowsArguments>() is null ? input with { Read = null } : input)];
+    private readonly HandlerInput[] _inputs = GetInputs(endpoint, services);
 
-    /// <summary>The options of the endpoint's own binder.</summary>
-    public JsonSerializerOptions Json =>
-        IsMvc ? Options<JsonOptions>().JsonSerializerOptions : (IsFastEndpoint ? FastEndpoint.FindJsonOptions(services) : null) ?? MinimalJson;
+    /// <summary>Gets the JSON options that the endpoint uses for model binding.</summary>
+    public JsonSerializerOptions Json
+    {
+        get
+        {
+            if (IsMvc)
+                return Options<JsonOptions>().JsonSerializerOptions;
 
-    /// <summary>The class whose properties the placeholders name. Null if they name values of the request.</summary>
-    /// <exception cref="FormatException">The object of that class cannot be seen.</exception>
-    public Type? LockedClass => endpoint.Metadata.GetMetadata<LockOfRequest>() is not { } own ? null
-        : endpoint.Metadata.GetMetadata<ShowsArguments>() is not null ? own.Request
-        : throw new FormatException($"The properties of {own.Request.Name} cannot be read here. Put [Locked] on the class of the endpoint.");
+            var fastEndpointsOptions = IsFastEndpoint ? FastEndpoint.FindJsonOptions(services) : null;
+            return fastEndpointsOptions ?? MinimalJson;
+        }
+    }
 
-    /// <summary>Null for the target of a fallback or a dynamic route.</summary>
+    /// <summary>Gets the request class whose properties the placeholders refer to, or null if they refer to values of the HTTP request.</summary>
+    /// <exception cref="FormatException">The bound instance of that class isn't accessible.</exception>
+    public Type? LockedClass
+    {
+        get
+        {
+            if (endpoint.Metadata.GetMetadata<LockOfRequest>() is not { Request: var request })
+                return null;
+            if (endpoint.Metadata.GetMetadata<ShowsArguments>() is null)
+                throw new FormatException($"The properties of {request.Name} cannot be read here. Put [Locked] on the endpoint class instead.");
+            return request;
+        }
+    }
+
+    /// <summary>Gets the route pattern. Null for the target of a fallback or dynamic route, and for an action that's routed by <c>UseMvc</c>.</summary>
     public RoutePattern? Route { get; } = (endpoint as RouteEndpoint)?.RoutePattern;
 
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
@@ -47,11 +63,11 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private JsonSerializerOptions MinimalJson => Options<MinimalJsonOptions>().SerializerOptions;
 
-    /// <summary>Whether anything but the lock may use the value: the route, or an input of the handler.</summary>
-    /// <remarks>A placeholder that names the query, a header or the caller is meant, also if only the lock needs it.</remarks>
+    /// <summary>Determines whether the route or an input of the handler might contain the value of the placeholder.</summary>
+    /// <remarks>A placeholder with another explicit source, such as the query string, a header, or a claim, is valid even if only the lock reads it.</remarks>
     public bool MayHave(LockPlaceholder placeholder) => placeholder.Source switch
     {
-        // A plain RequestDelegate, such as those that a framework maps in a locked group.
+        // A plain RequestDelegate, such as one that a framework maps in a locked group, has no declared inputs to compare.
         _ when !IsMvc && _inputs.Length == 0 && endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() is not [] => true,
         null => LockedClass is not null || MayBeInRoute(placeholder.Path) || Takes("route", placeholder.Path) || Takes("query", placeholder.Path),
         "form" => Takes("form", placeholder.Path),
@@ -59,7 +75,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         _ => true,
     };
 
-    /// <summary>A fallback or a dynamic route gives every action a second endpoint, whose route is not known before a request.</summary>
+    /// <summary>Determines whether the route might have the value. That's always the case if the route is unknown until a request arrives.</summary>
     public bool IsInRoute(string name) => Route is null || Route.GetParameter(name) is not null || Route.RequiredValues.ContainsKey(name);
 
     public HandlerValue FindInBody(string path)
@@ -72,14 +88,15 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         if (!IsFastEndpoint || found.Binding == Binding.NotInModel)
             return found;
 
-        // The guess also names stored answers, so it must not change. The converters of FastEndpoints count after binding.
+        // The predicted value is also part of stored idempotency keys, so it must not change. The FastEndpoints converters therefore apply only to
+        // the bound value.
         var accepted = new HandlerInput("", endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object), "body");
         var guess = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(accepted, path).Binding;
         return found with { Binding = guess == Binding.NotInModel ? null : guess };
     }
 
     /// <param name="key">The name of the value.</param>
-    /// <param name="sources">Where the placeholder looks for it.</param>
+    /// <param name="sources">The sources that the placeholder reads, in order.</param>
     public HandlerValue Find(string key, params string[] sources)
     {
         var matches = sources.SelectMany(source => _inputs.Select(input => input.Find(source, key))).OfType<(HandlerInput Input, string[] Keys)>().ToList();
@@ -97,18 +114,28 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         if (matches.Count == 0)
             return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Places: [], bound);
 
-        // Beside a parameter of that name, the property of a model is another value. Only a parameter has a single key.
+        // If a parameter has the name, a model property with that name is an unrelated value. Only a parameter has a single key.
         if (matches.Exists(static match => match.Keys is [_]))
             matches.RemoveAll(static match => match.Keys is not [_]);
 
-        // The handlers of a page may differ. Then one that parses the value decides.
+        // The handlers of a page can declare different types. Prefer one that parses the value.
         var found = matches.ConvertAll(match => Guess(match.Input, match.Keys));
         return (found.Find(static one => one.Binding is { Parses: true }) ?? found[0]) with { Bound = bound };
     }
 
+    private static HandlerInput[] GetInputs(Endpoint endpoint, IServiceProvider services)
+    {
+        var inputs = HandlerInputs.Of(endpoint, services);
+        if (endpoint.Metadata.GetMetadata<ShowsArguments>() is not null)
+            return [.. inputs];
+
+        // Without the check after model binding, the bound values can't be read.
+        return [.. inputs.Select(static input => input with { Read = null })];
+    }
+
     private bool Takes(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);
 
-    // Under UseMvc, only an attribute shows the route of an action.
+    // With UseMvc, the route of an action is known only if it's an attribute route.
     private bool MayBeInRoute(string name) =>
         Route is null && endpoint.Metadata.GetMetadata<ActionDescriptor>() is { AttributeRouteInfo.Template: { } template } action
             ? action.RouteValues.ContainsKey(name)
@@ -131,8 +158,12 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private Func<SentText, object?>? FindParser(Type type) => IsMvc ? TextParsers.FindOfMvc(type) : TextParsers.Find(type);
 
-    private static Binding? OfText(Type type, Func<SentText, object?>? parser) =>
-        type == typeof(string) ? Binding.AsSent : parser is null ? null : Binding.Of(type, parser);
+    private static Binding? OfText(Type type, Func<SentText, object?>? parser)
+    {
+        if (type == typeof(string))
+            return Binding.AsSent;
+        return parser is null ? null : Binding.Of(type, parser);
+    }
 
     private HandlerValue Guess(HandlerInput input, string[] keys)
     {
@@ -159,20 +190,23 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         }
     }
 
-    private Binding? FindByConstraint(string name) =>
-        Route?.RequiredValues.ContainsKey(name) is true ? Binding.AsSent
-        : Route?.GetParameter(name)?.ParameterPolicies.Select(static policy => TypeOf(policy.Content)).OfType<Type>().FirstOrDefault() is { } type
-            ? OfText(type, TextParsers.Find(type))
-            : null;
+    private Binding? FindByConstraint(string name)
+    {
+        if (Route?.RequiredValues.ContainsKey(name) is true)
+            return Binding.AsSent;
+
+        var type = Route?.GetParameter(name)?.ParameterPolicies.Select(static policy => TypeOf(policy.Content)).OfType<Type>().FirstOrDefault();
+        return type is null ? null : OfText(type, TextParsers.Find(type));
+    }
 
     private T Options<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
         where T : class => services.GetRequiredService<IOptions<T>>().Value;
 }
 
-/// <summary>The value that a handler gets for a placeholder.</summary>
-/// <param name="Binding">Guesses it before binding. Null if its parser is unknown.</param>
-/// <param name="Places">Where the binder looks for it, in that order. Empty if that is where the placeholder looks.</param>
-/// <param name="Bound">Where it is after binding, parameters first. Empty if it cannot be seen.</param>
+/// <summary>Describes how a handler receives the value of a placeholder.</summary>
+/// <param name="Binding">Predicts the value before model binding. Null if its parser is unknown.</param>
+/// <param name="Places">The locations that model binding searches, in order. Empty if they're the same as the placeholder's.</param>
+/// <param name="Bound">The inputs that contain the value after model binding, with parameters first. Empty if they aren't accessible.</param>
 internal sealed record HandlerValue(Binding? Binding, ValuePlace[] Places, BoundInput[] Bound)
 {
     public static readonly HandlerValue Unknown = new(Binding: null, Places: [], Bound: []);

@@ -7,8 +7,8 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Reads the definition of an endpoint of FastEndpoints, whose assembly this package does not reference.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If a member was trimmed, the arguments cannot be seen, and the start says so.")]
+/// <summary>Reads a FastEndpoints endpoint definition through reflection, because this package doesn't reference FastEndpoints.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If a member was trimmed, the arguments are not checked, which is logged at startup.")]
 internal sealed class FastEndpoint(object definition)
 {
     private static readonly Type? Definition = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints");
@@ -19,18 +19,18 @@ internal sealed class FastEndpoint(object definition)
 
     public Type? Request => Get(definition, "ReqDtoType") as Type;
 
-    /// <summary>Whether a failed validation ends the request before its handler.</summary>
+    /// <summary>Gets whether a validation failure prevents the handler from running.</summary>
     public bool StopsAtFailures => Get(definition, "ThrowIfValidationFails") is true;
 
-    /// <summary>The list is internal, because the public way to add to it is closed once the endpoint is mapped.</summary>
+    /// <summary>Gets the internal list of pre-processors. The public API can't add to it after the endpoint is mapped.</summary>
     public IList? PreProcessors =>
         definition.GetType().GetField("PreProcessorList", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(definition) as IList;
 
-    /// <summary>The lock of the request class. Null if it has none, or if it is a message, whose pipeline takes the lock.</summary>
+    /// <summary>Gets the lock of the request class. Null if it has none, or if it's a message, whose pipeline acquires the lock.</summary>
     public LockedAttribute? LockOfRequest =>
         Request?.GetCustomAttribute<LockedAttribute>(inherit: true) is { Templates.Count: > 0 } locked && !IsMessage(Request) ? locked : null;
 
-    /// <summary>Returns null for other endpoints.</summary>
+    /// <summary>Returns the definition of the endpoint, or null if it isn't a FastEndpoints endpoint.</summary>
     public static FastEndpoint? Of(Endpoint endpoint) =>
         Definition is not null && endpoint.Metadata.FirstOrDefault(Definition.IsInstanceOfType) is { } definition ? new(definition) : null;
 
@@ -41,7 +41,10 @@ internal sealed class FastEndpoint(object definition)
             ? Get(Get(services.GetService(config), "Serializer"), "Options") as JsonSerializerOptions
             : null;
 
-    /// <summary>The body fills the request first. The form, the route and the query then overwrite its properties, which we do not try to guess.</summary>
+    /// <summary>
+    /// Gets the inputs of the request class. FastEndpoints binds the body first, and then overwrites properties from the form, the route, and the
+    /// query string. Those values are known only after binding.
+    /// </summary>
     public IEnumerable<HandlerInput> Inputs(JsonNamingPolicy? naming)
     {
         var request = new HandlerInput("", Request ?? typeof(object), "body") { Read = static arguments => arguments.Owner };
@@ -53,18 +56,23 @@ internal sealed class FastEndpoint(object definition)
     private static HandlerInput[] InputsOf(PropertyInfo property, HandlerInput part, JsonNamingPolicy? naming)
     {
         var single = part with { Source = null, HasCustomBinder = true };
-        return AttributeOf(property, "FromBody") is not null ? []
-            : AttributeOf(property, "FromForm") is not null ? [part with { Source = "form" }]
-            : AttributeOf(property, "FromQuery") is not null ? [part with { Source = "query" }]
-            : AttributeOf(property, "FromHeader") is { } header ? [single with { Source = "header", Name = Get(header, "HeaderName") as string ?? part.Name }]
-            : Get(AttributeOf(property, "BindFrom"), "Name") is string name ? [single with { Name = name }]
-            : [single, single with { Name = naming?.ConvertName(part.Name) ?? part.Name }];
+        if (AttributeOf(property, "FromBody") is not null)
+            return [];
+        if (AttributeOf(property, "FromForm") is not null)
+            return [part with { Source = "form" }];
+        if (AttributeOf(property, "FromQuery") is not null)
+            return [part with { Source = "query" }];
+        if (AttributeOf(property, "FromHeader") is { } header)
+            return [single with { Source = "header", Name = Get(header, "HeaderName") as string ?? part.Name }];
+        if (Get(AttributeOf(property, "BindFrom"), "Name") is string name)
+            return [single with { Name = name }];
+        return [single, single with { Name = naming?.ConvertName(part.Name) ?? part.Name }];
     }
 
     private static object? AttributeOf(PropertyInfo property, string name) =>
         Array.Find(property.GetCustomAttributes(inherit: true), attribute => attribute.GetType().FullName == $"FastEndpoints.{name}Attribute");
 
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A pipeline needs the interfaces of its messages, so they stay.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A pipeline requires the interfaces of its messages, so they are not trimmed.")]
     private static bool IsMessage(Type request) =>
         request.IsFenced() || Array.Exists(request.GetInterfaces(), static one => Messages.Contains(one.FullName, StringComparer.Ordinal));
 }

@@ -9,36 +9,36 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>A parameter or a property that a binder fills.</summary>
+/// <summary>Represents a parameter or property that's populated by model binding.</summary>
 /// <param name="Name">Its name in the request.</param>
-/// <param name="Type">Its type.</param>
-/// <param name="Source">A source of placeholders, or <see cref="Other"/>. Null if the binder looks in the route, the query or the form.</param>
+/// <param name="Type">Its declared type.</param>
+/// <param name="Source">A placeholder source, or <see cref="Other"/>. Null if model binding searches the route, the query string, and the form.</param>
 internal sealed record HandlerInput(string Name, Type Type, string? Source)
 {
-    /// <summary>The source of services, and of what no placeholder can name.</summary>
+    /// <summary>The source of services and of other inputs that no placeholder can refer to.</summary>
     public const string Other = "other";
 
-    /// <summary>Returns its value after binding. Null if the framework does not show it.</summary>
+    /// <summary>Gets the function that returns the bound value. Null if the framework doesn't expose that value.</summary>
     public Func<BoundArguments, object?>? Read { get; init; }
 
-    /// <summary>Whether the application or another library binds it, so that only the result tells its value.</summary>
+    /// <summary>Gets whether the application or another library binds the input, so that its value can't be predicted.</summary>
     public bool HasCustomBinder { get; init; }
 
-    /// <summary>The handler of a page whose parameter it is.</summary>
+    /// <summary>Gets the page handler that declares the parameter, if any.</summary>
     public object? PageHandler { get; init; }
 
-    /// <summary>The input for a property of this one.</summary>
+    /// <summary>Creates the input for a property of this input.</summary>
     public HandlerInput Part(PropertyInfo property) =>
         Then(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null) with { Name = property.Name };
 
-    /// <summary>The input for what is inside of this one.</summary>
+    /// <summary>Creates the input for a nested value, which <paramref name="step"/> reads from the value of this input.</summary>
     public HandlerInput Then(Type type, Func<object, object?> step) =>
         this with { Type = type, Read = Read is { } outer ? arguments => Apply(step, outer(arguments)) : null };
 
     /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
     public HandlerInput AllElements(Type elementType) => Then(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
 
-    /// <summary>Applies the attributes that rename an input or choose its source.</summary>
+    /// <summary>Applies the attributes that change the name or the source of the input.</summary>
     public HandlerInput With(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
     {
         IFromRouteMetadata route => input.From("route", route.Name),
@@ -49,19 +49,34 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         SupplyParameterFromQueryAttribute query => input.From("query", query.Name),
         SupplyParameterFromFormAttribute form => input.From("form", form.Name),
         IFromServiceMetadata => input.From(Other, name: null),
-        IBinderTypeProviderMetadata { BinderType: not null } => input.From(input.Source, (attribute as IModelNameProvider)?.Name) with { HasCustomBinder = true },
+        IBinderTypeProviderMetadata { BinderType: not null } =>
+            input.From(input.Source, (attribute as IModelNameProvider)?.Name) with { HasCustomBinder = true },
         IModelNameProvider named => input.From(input.Source, named.Name),
         DataMemberAttribute member => input.From(input.Source, member.Name),
         _ => input,
     });
 
-    /// <summary>Finds what gets the value with this key. A form names a part of a model as <c>Input.Email</c> or as <c>Email</c>.</summary>
-    /// <returns>That input, and its keys in the order in which MVC prefers them.</returns>
-    public (HandlerInput Input, string[] Keys)? Find(string source, string key) =>
-        Source is Other or "body" ? null
-        : FindUnderName(source, key) is { } named ? (named, key[Name.Length..] is ['.', .. var bare] ? [key, bare] : [key])
-        : FindPart(source, key) is { } part ? (part, [$"{Name}.{key}", key])
-        : null;
+    /// <summary>
+    /// Finds the input that receives the value with the specified key. A form can refer to a model property as <c>Input.Email</c> or <c>Email</c>.
+    /// </summary>
+    /// <returns>The input and its keys in MVC's order of preference, or null if no input matches.</returns>
+    public (HandlerInput Input, string[] Keys)? Find(string source, string key)
+    {
+        if (Source is Other or "body")
+            return null;
+
+        if (FindUnderName(source, key) is { } named)
+        {
+            string[] keys = key[Name.Length..] is ['.', .. var unprefixed] ? [key, unprefixed] : [key];
+            return (named, keys);
+        }
+
+        if (FindPart(source, key) is not { } part)
+            return null;
+
+        string[] propertyKeys = [$"{Name}.{key}", key];
+        return (part, propertyKeys);
+    }
 
     private static object? Apply(Func<object, object?> step, object? value) => value switch
     {
@@ -107,11 +122,15 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         var index = rest.StartsWith('[') ? rest[..(rest.IndexOf(']') + 1)] : "";
         rest = rest[index.Length..];
         if (rest.Length == 0)
-            return (Source is null ? source is not "header" : Source == source) ? Element(index.Trim('[', ']')) : null;
+        {
+            var isInSource = Source is null ? source is not "header" : Source == source;
+            return isInSource ? Element(index.Trim('[', ']')) : null;
+        }
+
         return rest.StartsWith('.') ? Element(index.Trim('[', ']')).FindPart(source, rest[1..]) : null;
     }
 
-    // What a binder of the application has made, such as the current user, may have an Id that is no value of the request.
+    // An object from a custom binder, such as the current user, can have an Id property that doesn't come from the request.
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.Trimmed)]
     private HandlerInput? FindPart(string source, string key)
     {

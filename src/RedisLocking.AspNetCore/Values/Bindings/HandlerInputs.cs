@@ -11,14 +11,19 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Lists what the binder of an endpoint fills: that of a controller, a Razor Page, a Blazor page, FastEndpoints or a minimal API.</summary>
+/// <summary>Lists the bound inputs of a controller action, Razor Page, Blazor page, FastEndpoints endpoint, or minimal API.</summary>
 internal static class HandlerInputs
 {
-    public static IEnumerable<HandlerInput> Of(Endpoint endpoint, IServiceProvider services) =>
-        endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action ? OfAction(action)
-        : endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is { } page ? OfComponent(page.Type)
-        : FastEndpoint.Of(endpoint) is { } fast ? fast.Inputs(FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy)
-        : OfMinimalApi(endpoint.Metadata);
+    public static IEnumerable<HandlerInput> Of(Endpoint endpoint, IServiceProvider services)
+    {
+        if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action)
+            return OfAction(action);
+        if (endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is { } page)
+            return OfComponent(page.Type);
+        if (FastEndpoint.Of(endpoint) is { } fastEndpoint)
+            return fastEndpoint.Inputs(FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy);
+        return OfMinimalApi(endpoint.Metadata);
+    }
 
     private static IEnumerable<HandlerInput> OfAction(ActionDescriptor action)
     {
@@ -30,9 +35,10 @@ internal static class HandlerInputs
 
     private static HandlerInput OfMvc(ParameterDescriptor parameter)
     {
-        var (name, binding) = (parameter.Name, parameter.BindingInfo);
+        var name = parameter.Name;
+        var binding = parameter.BindingInfo;
 
-        // MVC adds the default of a parameter only when it calls the handler.
+        // MVC applies the default value of a parameter only when it calls the handler, so it isn't in the bound arguments.
         var fallback = parameter is IParameterInfoParameterDescriptor { ParameterInfo: { HasDefaultValue: true } optional } ? optional.DefaultValue : null;
         var input = new HandlerInput(name, parameter.ParameterType, SourceOf(binding)) { HasCustomBinder = binding?.BinderType is not null };
         input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
@@ -58,7 +64,7 @@ internal static class HandlerInputs
             new HandlerInput(property.Name, property.PropertyType, property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other)
                 .With(property.GetCustomAttributes(inherit: true)));
 
-    // Without an attribute, only a parameter with TryParse or BindAsync comes from the route or the query.
+    // Without an attribute, a parameter comes from the route or the query string only if it's a string, or has TryParse or BindAsync.
     private static IEnumerable<HandlerInput> OfMinimalApi(EndpointMetadataCollection metadata)
     {
         var arguments = ArgumentsOf(metadata.GetMetadata<MethodInfo>()).ToList();

@@ -4,12 +4,12 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Finds how the handler gets a value of its JSON body, with the application's own converters.</summary>
-/// <param name="options">The options of the binder.</param>
-/// <param name="isOtherSerializer">Whether the binder uses another library, whose converters and names these options do not show.</param>
+/// <summary>Determines how the handler receives a value from its JSON body, using the application's converters.</summary>
+/// <param name="options">The JSON options that model binding uses.</param>
+/// <param name="isOtherSerializer">Whether model binding uses another serializer, whose converters and property names aren't in these options.</param>
 internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSerializer)
 {
-    // Reading with options freezes them, which is the application's to do.
+    // Use a copy, because using the application's options would make them read-only.
     private readonly JsonSerializerOptions _json = new(options);
 
     public HandlerValue Find(HandlerInput body, string path)
@@ -24,9 +24,10 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         }
     }
 
-    private static bool IsSameEverywhere(Type type) => type == typeof(Guid) || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal);
+    private static bool IsSameEverywhere(Type type) =>
+        type == typeof(Guid) || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal);
 
-    // The second parser is for what the options do not show, such as the number handling of a property.
+    // The lenient parser covers settings that aren't in the options, such as the number handling of a property.
     private static object? Parse(SentText sent, JsonTypeInfo contract, Func<SentText, object?>? lenient)
     {
         try
@@ -54,11 +55,13 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         var properties = derived.Prepend(contract).SelectMany(static one => one.Properties).ToList();
         var comparison = _json.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         var named = properties.FindAll(one => one.Name.Equals(name, comparison));
-        return named is [var property, ..] ? Find(input.Then(property.PropertyType, model => ValueIn(model, named)), rest, property)
-            : isOtherSerializer || properties.Exists(static one => one.IsExtensionData) ? HandlerValue.Unknown
-            : HandlerValue.Unknown with { Binding = Binding.NotInModel };
+        if (named is [var property, ..])
+            return Find(input.Then(property.PropertyType, model => ValueIn(model, named)), rest, property);
 
-        // Several derived types may declare a property of that name.
+        var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static one => one.IsExtensionData);
+        return mayHaveUnknownProperties ? HandlerValue.Unknown : HandlerValue.Unknown with { Binding = Binding.NotInModel };
+
+        // Multiple derived types can declare a property with the same name.
         static object? ValueIn(object model, List<JsonPropertyInfo> named)
         {
             foreach (var property in named)
@@ -84,7 +87,8 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         if (property?.CustomConverter is { } converter)
             json.Converters.Insert(0, converter);
 
-        var (contract, lenient) = (json.GetTypeInfo(input.Type), TextParsers.Find(type));
+        var contract = json.GetTypeInfo(input.Type);
+        var lenient = TextParsers.Find(type);
         var binding = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly
             ? Binding.AsSent
             : Binding.Of(type, isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient));

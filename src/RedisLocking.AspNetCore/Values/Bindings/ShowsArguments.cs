@@ -1,7 +1,7 @@
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Marks an endpoint whose framework calls us between its binder and its handler.</summary>
+/// <summary>Marks an endpoint whose bound arguments can be checked after model binding and before the handler runs.</summary>
 internal sealed class ShowsArguments;
 
-/// <summary>Marks an endpoint whose lock is the attribute of its request class. The placeholders name the properties of that class.</summary>
+/// <summary>Marks an endpoint whose lock is declared on its request class. The placeholders refer to the properties of that class.</summary>
 internal sealed record LockOfRequest(Type Request);

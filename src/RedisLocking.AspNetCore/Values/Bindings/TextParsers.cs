@@ -5,12 +5,15 @@ using System.Reflection;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>How the binders of ASP.NET Core parse a value of the route, the query, a header or a form. A parser may accept more than its binder.</summary>
+/// <summary>
+/// Provides parsers that match how ASP.NET Core binds a route, query, header, or form value. A parser can accept more input than the corresponding
+/// binder.
+/// </summary>
 internal static class TextParsers
 {
     private const NumberStyles Fraction = NumberStyles.Float | NumberStyles.Number;
 
-    /// <summary>The parser of minimal APIs and Blazor, or null.</summary>
+    /// <summary>Returns the parser that matches minimal APIs and Blazor, or null if there's none.</summary>
     public static Func<SentText, object?>? Find(Type type) => FindCommon(type) ?? type switch
     {
         { IsEnum: true } => sent => Enum.TryParse(type, sent.Text, out var exact) ? exact : Enum.Parse(type, sent.Text, ignoreCase: true),
@@ -24,14 +27,19 @@ internal static class TextParsers
         _ => FindTryParse(type),
     };
 
-    /// <summary>The parser of MVC's own binders, or null. They prefer a type converter, which also reads <c>0x7</c> as a number.</summary>
+    /// <summary>Returns the parser that matches MVC, or null if there's none. MVC prefers a type converter, which also parses <c>0x7</c> as a number.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "MVC cannot be trimmed.")]
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "MVC cannot be trimmed.")]
-    public static Func<SentText, object?>? FindOfMvc(Type type) =>
-        FindCommon(type)
-        ?? (TypeDescriptor.GetConverter(type) is var converter && converter.CanConvertFrom(typeof(string))
-            ? sent => converter.ConvertFrom(context: null, sent.Culture, sent.Text)
-            : FindTryParse(type));
+    public static Func<SentText, object?>? FindOfMvc(Type type)
+    {
+        if (FindCommon(type) is { } common)
+            return common;
+
+        var converter = TypeDescriptor.GetConverter(type);
+        if (converter.CanConvertFrom(typeof(string)))
+            return sent => converter.ConvertFrom(context: null, sent.Culture, sent.Text);
+        return FindTryParse(type);
+    }
 
     private static Func<SentText, object?>? FindCommon(Type type) => Type.GetTypeCode(type) switch
     {
@@ -42,15 +50,17 @@ internal static class TextParsers
         _ => null,
     };
 
-    // The one with a format provider comes first. An explicit implementation of IParsable is private, and has the interface in its name.
+    // Prefers the overload with a format provider. An explicit IParsable implementation is private, and its name includes the interface.
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.Trimmed)]
     private static Func<SentText, object?>? FindTryParse(Type type)
     {
         var methods = type.GetMethods(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.FlattenHierarchy);
         var result = type.MakeByRefType();
-        return Having(typeof(string), typeof(IFormatProvider), result) is { } withCulture ? sent => Call(withCulture, [sent.Text, sent.Culture, null])
-            : Having(typeof(string), result) is { } plain ? sent => Call(plain, [sent.Text, null])
-            : null;
+        if (Having(typeof(string), typeof(IFormatProvider), result) is { } withCulture)
+            return sent => Call(withCulture, [sent.Text, sent.Culture, null]);
+        if (Having(typeof(string), result) is { } plain)
+            return sent => Call(plain, [sent.Text, null]);
+        return null;
 
         MethodInfo? Having(params Type[] parameters) => Array.Find(methods, method =>
             (method.IsPublic ? method.Name == "TryParse" : method.Name.EndsWith(".TryParse", StringComparison.Ordinal))
