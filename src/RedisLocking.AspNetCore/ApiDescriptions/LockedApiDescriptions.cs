@@ -9,8 +9,8 @@ using RedisLocking.AspNetCore.Idempotency;
 namespace RedisLocking.AspNetCore.ApiDescriptions;
 
 /// <summary>
-/// Adds the responses of the middleware to the descriptions of all locked and idempotent endpoints, of minimal APIs and
-/// controllers. OpenAPI documents are made from these descriptions, by Microsoft.AspNetCore.OpenApi, Swashbuckle and NSwag alike.
+/// Adds the error responses of locked and idempotent endpoints to their API descriptions. Microsoft.AspNetCore.OpenApi, Swashbuckle, and NSwag all
+/// generate their documents from these descriptions.
 /// </summary>
 internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IOptions<IdempotencyOptions> idempotency) : IApiDescriptionProvider
 {
@@ -26,11 +26,14 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         int[] ofKey = [.. ofLock, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status422UnprocessableEntity];
         foreach (var description in context.Results)
         {
-            var described = new Endpoint(requestDelegate: null, new([.. description.ActionDescriptor.EndpointMetadata, description.ActionDescriptor]), null);
+            var action = description.ActionDescriptor;
+            var described = new Endpoint(requestDelegate: null, new([.. action.EndpointMetadata, action]), displayName: null);
             var metadata = EffectiveLock.WithLockOfRequest(described).Metadata;
             if (EffectiveLock.Of(metadata) is { } locked && IsTakenBy(description.HttpMethod, locked))
                 AddProblems(description, ofLock);
-            if (IdempotentEndpoints.Effective(metadata) is { } idempotent && (description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method)))
+
+            var mayBeUnsafeMethod = description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method);
+            if (mayBeUnsafeMethod && IdempotentEndpoints.Effective(metadata) is { } idempotent)
             {
                 AddProblems(description, ofKey);
                 AddKey(description, IdempotentEndpoints.Policy(metadata, idempotent, idempotency.Value));
@@ -48,7 +51,7 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
 
     private static void AddProblems(ApiDescription description, int[] statusCodes)
     {
-        // The generators assume this answer only as long as there is no other.
+        // Document generators assume a 200 response only if no other response is listed, so list it explicitly.
         if (description.SupportedResponseTypes.Count == 0)
             description.SupportedResponseTypes.Add(new ApiResponseType { StatusCode = StatusCodes.Status200OK });
         foreach (var statusCode in statusCodes)
@@ -60,7 +63,9 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
 
     private static void AddKey(ApiDescription description, IdempotencyPolicy policy)
     {
-        var headers = policy.Key is { } key ? from one in LockTemplate.Parse(key).Placeholders where one.Source is "header" select one.Path : [KeyHeader.Name];
+        var headers = policy.Key is { } key
+            ? from placeholder in LockTemplate.Parse(key).Placeholders where placeholder.Source is "header" select placeholder.Path
+            : [KeyHeader.Name];
         var parameters = description.ParameterDescriptions;
         foreach (var name in headers.Except(parameters.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
             parameters.Add(new() { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = Text, IsRequired = policy.RequireKey });

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking;
 
-/// <summary>A refused request, for <see cref="LockingOptions.OnRejected"/>.</summary>
+/// <summary>Provides information about a rejected request to <see cref="LockingOptions.OnRejected"/>.</summary>
 public sealed class LockRejectedContext
 {
     internal LockRejectedContext(HttpContext httpContext, LockRejectionReason reason, ProblemDetails problemDetails, TimeSpan? retryAfter)
@@ -14,15 +14,18 @@ public sealed class LockRejectedContext
         RetryAfter = retryAfter;
     }
 
-    /// <summary>The request. The status code and <c>Retry-After</c> of its response are already set.</summary>
+    /// <summary>Gets the context of the request. The status code and the <c>Retry-After</c> header of the response are already set.</summary>
     public HttpContext HttpContext { get; }
 
-    /// <summary>Why the request is refused.</summary>
+    /// <summary>Gets the reason that the request was rejected.</summary>
     public LockRejectionReason Reason { get; }
 
-    /// <summary>The body of the response, unless the callback writes its own. It never contains the name of a lock, its holder or a value of the request.</summary>
+    /// <summary>
+    /// Gets the problem details that are written to the response, unless the callback writes a response itself. They never contain a lock name, a
+    /// lock holder, or a request value.
+    /// </summary>
     public ProblemDetails ProblemDetails { get; }
 
-    /// <summary>When to try again. Null if trying again does not help.</summary>
+    /// <summary>Gets how long the client should wait before it retries, or null if a retry wouldn't help.</summary>
     public TimeSpan? RetryAfter { get; }
 }

@@ -1,26 +1,32 @@
 namespace RedisLocking;
 
-/// <summary>Why a request was refused.</summary>
+/// <summary>Specifies why a request was rejected.</summary>
 public enum LockRejectionReason
 {
-    /// <summary>Somebody else holds the lock, and held it for the whole wait.</summary>
+    /// <summary>Another caller held the lock for the entire wait time.</summary>
     Conflict,
 
-    /// <summary>The store did not answer, or the lease was lost. It is unknown who holds the lock.</summary>
+    /// <summary>The lock store is unavailable, or the lease was lost. The current holder of the lock is unknown.</summary>
     Unavailable,
 
-    /// <summary>The request does not name its lock: a value is missing or invalid, or the body is not the required JSON.</summary>
+    /// <summary>The lock name can't be determined, because a request value is missing or invalid, or the body can't be read.</summary>
     InvalidRequest,
 
-    /// <summary>The request's <c>Idempotency-Key</c> is missing or unusable.</summary>
+    /// <summary>The <c>Idempotency-Key</c> of the request is missing or invalid.</summary>
     InvalidKey,
 
-    /// <summary>The request's <c>Idempotency-Key</c> belongs to another request of the same caller.</summary>
+    /// <summary>The same caller has already used the <c>Idempotency-Key</c> for a different request.</summary>
     KeyReused,
 
-    /// <summary>An earlier request with this <c>Idempotency-Key</c> was processed, but its answer was too large to keep, a stream, or cut off.</summary>
+    /// <summary>
+    /// A previous request with this <c>Idempotency-Key</c> was processed, but its response can't be replayed, for example because it was too large,
+    /// streamed, or truncated.
+    /// </summary>
     AnswerGone,
 
-    /// <summary>An earlier request with this <c>Idempotency-Key</c> may have had an effect, but has no answer. It does not run again, as <see cref="IdempotencyPolicy.AtMostOnce"/> demands.</summary>
+    /// <summary>
+    /// A previous request with this <c>Idempotency-Key</c> might have had an effect, but has no stored response.
+    /// <see cref="IdempotencyPolicy.AtMostOnce"/> prevents it from running again.
+    /// </summary>
     OutcomeUnknown,
 }

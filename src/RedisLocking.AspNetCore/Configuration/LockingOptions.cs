@@ -2,29 +2,38 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking;
 
-/// <summary>How endpoints take their locks, and how requests are answered that do not get one.</summary>
+/// <summary>Provides options that control how endpoints acquire locks and how rejected requests are handled.</summary>
 public sealed class LockingOptions
 {
     private readonly List<(string Name, LockPolicy Policy)> _policies = [];
 
-    /// <summary>The policy of endpoints that do not name one. It becomes <see cref="LockPolicies.Default"/>, so MediatR requests use it too.</summary>
-    /// <value>Default: null, which does not change <see cref="LockPolicies.Default"/>: no wait, and 503 if the store is down.</value>
+    /// <summary>
+    /// Gets or sets the policy for endpoints that don't specify one. It's assigned to <see cref="LockPolicies.Default"/>, so it also applies to
+    /// MediatR requests.
+    /// </summary>
+    /// <value>
+    /// The default is null, which leaves <see cref="LockPolicies.Default"/> unchanged. Initially, that policy doesn't wait, and returns 503 if the
+    /// lock store is unavailable.
+    /// </value>
     public LockPolicy? DefaultPolicy { get; set; }
 
-    /// <summary>The status code of the response if somebody else holds the lock.</summary>
-    /// <value>400 to 599. Default: 409 Conflict.</value>
+    /// <summary>Gets or sets the status code that's returned if another caller holds the lock.</summary>
+    /// <value>A value from 400 to 599. The default is 409 Conflict.</value>
     public int RejectionStatusCode { get; set; } = StatusCodes.Status409Conflict;
 
     /// <summary>
-    /// Called for each refused request, before the response is written. Change <see cref="LockRejectedContext.ProblemDetails"/>,
-    /// or write your own response. In that case, nothing else is written.
+    /// Gets or sets a callback that runs for each rejected request before the response is written. The callback can modify
+    /// <see cref="LockRejectedContext.ProblemDetails"/>, or write a response that replaces the default one.
     /// </summary>
-    /// <value>Default: null, which writes the problem details.</value>
+    /// <value>The default is null, which writes the problem details unchanged.</value>
     public Func<LockRejectedContext, CancellationToken, ValueTask>? OnRejected { get; set; }
 
-    /// <summary>The largest body, in bytes, that a <c>{body:…}</c> placeholder is read from. A larger body is answered with 413.</summary>
-    /// <remarks>With <see cref="LockPolicies.AcceptAnyValue"/>, it goes on to the binder, and the value that the handler gets names the lock.</remarks>
-    /// <value>1 byte to 1 GB. Default: 65,536. Ignored by endpoints without such a placeholder. Forms have the limits of their own options.</value>
+    /// <summary>Gets or sets the maximum size, in bytes, of a body that a <c>{body:…}</c> placeholder is read from. A larger body results in 413.</summary>
+    /// <remarks>
+    /// If <see cref="LockPolicies.AcceptAnyValue"/> is set, a larger body is passed to model binding, and the bound value determines the lock name.
+    /// The limit doesn't apply to forms, which have separate options, or to endpoints without such a placeholder.
+    /// </remarks>
+    /// <value>A value from 1 byte to 1 GB. The default is 65,536.</value>
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
     internal IEnumerable<(string Name, LockPolicy Policy)> Policies => _policies;
@@ -32,11 +41,15 @@ public sealed class LockingOptions
     internal Dictionary<string, Func<HttpContext, string?>> Values { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Adds a function that gives the placeholder <c>{value:name}</c> its value, in the templates of endpoints and of the messages that they send.
+    /// Registers a function that provides the value of a <c>{value:name}</c> placeholder. The placeholder can be used by endpoints and by the
+    /// messages that they send.
     /// </summary>
-    /// <param name="name">The name in the placeholder. It is case-sensitive.</param>
-    /// <param name="read">Returns the value, or null if the request has none. It runs before the handler, and must not read the body.</param>
-    /// <returns>These options, so that calls can be chained.</returns>
+    /// <param name="name">The case-sensitive name that's used in the placeholder.</param>
+    /// <param name="read">
+    /// A function that returns the value, or null if the request has none. It runs before the handler, can be called more than once per request, and
+    /// must not read the body.
+    /// </param>
+    /// <returns>The same options instance, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is empty, or a value with this name already exists.</exception>
     public LockingOptions AddValue(string name, Func<HttpContext, string?> read)
     {
@@ -45,10 +58,13 @@ public sealed class LockingOptions
         return Values.TryAdd(name, read) ? this : throw new ArgumentException($"A value '{name}' already exists.", nameof(name));
     }
 
-    /// <summary>Adds a named policy for <see cref="LockedAttribute.Policy"/>. It is added to <see cref="LockPolicies"/>, so MediatR requests can use it too.</summary>
-    /// <param name="name">The name. It must not be empty, and it is case-sensitive.</param>
-    /// <param name="policy">The policy.</param>
-    /// <returns>These options, so that calls can be chained.</returns>
+    /// <summary>
+    /// Adds a named policy that <see cref="LockedAttribute.Policy"/> can refer to. The policy is added to <see cref="LockPolicies"/>, so MediatR
+    /// requests can also use it.
+    /// </summary>
+    /// <param name="name">The case-sensitive name of the policy.</param>
+    /// <param name="policy">The policy to add.</param>
+    /// <returns>The same options instance, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is empty.</exception>
     public LockingOptions AddPolicy(string name, LockPolicy policy)
     {

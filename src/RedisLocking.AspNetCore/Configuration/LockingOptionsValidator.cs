@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.AspNetCore.Configuration;
 
-/// <summary>Checks the options at startup. If one is out of range, the host does not start.</summary>
+/// <summary>Validates <see cref="LockingOptions"/> at startup. The host fails to start if an option is out of range.</summary>
 internal sealed class LockingOptionsValidator : IValidateOptions<LockingOptions>
 {
     private const int LargestBody = 1024 * 1024 * 1024;

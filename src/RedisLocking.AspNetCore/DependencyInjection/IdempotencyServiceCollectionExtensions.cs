@@ -7,22 +7,23 @@ using RedisLocking.AspNetCore.Idempotency;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds idempotent endpoints.</summary>
+/// <summary>Provides extension methods that register the services for idempotent endpoints.</summary>
 public static class IdempotencyServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds only the services for <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c>. Prefer
-    /// <see cref="LockingServiceCollectionExtensions.AddEndpointLocking"/>, which needs no second call.
+    /// Adds only the services that <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c> require. Prefer <c>builder.AddRedisLocks()</c>, which
+    /// doesn't require these middleware calls. This method can be called multiple times.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="configure">Sets options. They are checked when the host starts. Can be called several times.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A callback that configures the options, which are validated at startup.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [OverloadResolutionPriority(-1)]
     [SuppressMessage("ApiDesign", "RS0027", Justification = "The other overload does the same.")]
     public static IServiceCollection AddIdempotency(this IServiceCollection services, Action<IdempotencyOptions>? configure = null) =>
         Add(services, configure);
 
-    // FastEndpoints has a method of this name too. The compiler chooses this overload within our class, and then prefers a method without params.
+    // FastEndpoints also has an AddIdempotency method. Within this class, the compiler chooses this overload because of its priority. It then prefers
+    // the FastEndpoints method, if that's in scope, because this overload has a params parameter.
     /// <inheritdoc cref="AddIdempotency(IServiceCollection, Action{IdempotencyOptions}?)"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddIdempotency(this IServiceCollection services, params Action<IdempotencyOptions>?[]? configure) =>

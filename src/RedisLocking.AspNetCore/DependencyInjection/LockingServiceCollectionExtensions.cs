@@ -18,31 +18,34 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds locks for endpoints.</summary>
+/// <summary>Provides extension methods that register the services for locked endpoints.</summary>
 public static class LockingServiceCollectionExtensions
 {
     /// <summary>
-    /// Makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints, without a call to add middleware. Also call <c>AddRedisLocking</c> or
-    /// <c>AddInMemoryLocking</c>, before or after. The method may be called several times. <c>builder.AddRedisLocks()</c> includes it.
+    /// Enables <c>[Locked]</c> and <c>[Idempotent]</c> on endpoints, without requiring middleware calls. A lock provider must also be registered,
+    /// before or after this call. <c>builder.AddRedisLocks()</c> does both. This method can be called multiple times.
     /// </summary>
-    /// <param name="services">The services.</param>
-    /// <param name="locking">Sets the options of locks, which are checked when the host starts.</param>
-    /// <param name="idempotency">Sets the options of idempotent endpoints.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="locking">A callback that configures the locking options, which are validated at startup.</param>
+    /// <param name="idempotency">A callback that configures the idempotency options.</param>
     /// <remarks>
-    /// The lock is held around the endpoint and its filters. If a middleware must run under it too, such as one that commits a transaction,
-    /// call <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c> before that middleware.
+    /// The lock is held while the endpoint and its filters run. If middleware must also run under the lock, for example to commit a transaction, call
+    /// <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c> before that middleware.
     /// </remarks>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddEndpointLocking(this IServiceCollection services, Action<LockingOptions>? locking = null, Action<IdempotencyOptions>? idempotency = null) =>
-        services.AddLocking(locking).AddIdempotency(idempotency).Replace(ServiceDescriptor.Singleton(static provider => new MissingMiddleware(provider, supplies: true)));
+    public static IServiceCollection AddEndpointLocking(
+        this IServiceCollection services, Action<LockingOptions>? locking = null, Action<IdempotencyOptions>? idempotency = null) =>
+        services.AddLocking(locking)
+            .AddIdempotency(idempotency)
+            .Replace(ServiceDescriptor.Singleton(static provider => new MissingMiddleware(provider, supplies: true)));
 
     /// <summary>
-    /// Adds only the services for <c>app.UseLocking()</c>, and nothing for MediatR. Prefer <see cref="AddEndpointLocking"/>, which needs
-    /// no second call.
+    /// Adds only the services that <c>app.UseLocking()</c> requires, and none for MediatR. Prefer <c>builder.AddRedisLocks()</c>, which doesn't
+    /// require the middleware call. This method can be called multiple times.
     /// </summary>
-    /// <param name="services">The services.</param>
-    /// <param name="configure">Sets options, which are checked when the host starts. The method may be called several times.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)] // It is easily taken for the AddLocking inside of AddMediatR.
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A callback that configures the options, which are validated at startup.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)] // Easily confused with the AddLocking method that's called inside AddMediatR.
     public static IServiceCollection AddLocking(this IServiceCollection services, Action<LockingOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -8,10 +8,10 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.DependencyInjection;
 
-/// <summary>The part of <c>AddRedisLocks</c> for endpoints, which calls it by its name (<c>AttributeGuards</c>).</summary>
+/// <summary>Registers the endpoint services for <c>AddRedisLocks</c>. <c>AttributeGuards</c> loads this type and its method by name.</summary>
 internal static class RecommendedEndpoints
 {
-    // Clients that send no key work as before, and a repeat gets the first answer also if it comes early. The size is Kestrel's own limit.
+    // Clients that send no key are unaffected, and a duplicate of a running request waits for its response. The size is Kestrel's default limit.
     private static readonly IdempotencyPolicy Idempotency = new() { RequireKey = false, Wait = TimeSpan.FromSeconds(30), MaxRequestBytes = 30_000_000 };
 
     public static void Add(IServiceCollection services)

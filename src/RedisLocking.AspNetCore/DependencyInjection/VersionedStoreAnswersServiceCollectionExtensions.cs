@@ -4,13 +4,13 @@ using RedisLocking.Optimistic;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds the responses for the exceptions of a versioned store.</summary>
+/// <summary>Provides extension methods that map the exceptions of a versioned store to HTTP responses.</summary>
 public static class VersionedStoreAnswersServiceCollectionExtensions
 {
     /// <summary>
-    /// Answers <see cref="VersionConflictException"/> with 412 if the request has <c>If-Match</c>, and otherwise with 409.
-    /// <see cref="StmConflictException"/> is answered with 409, <see cref="StoreUnavailableException"/> with 503, and an invalid
-    /// <c>If-Match</c> with 400. Needs <c>app.UseExceptionHandler()</c>.
+    /// Adds an exception handler for a versioned store. <see cref="VersionConflictException"/> results in 412 if the request has an <c>If-Match</c>
+    /// header, and otherwise in 409. <see cref="StmConflictException"/> results in 409, <see cref="StoreUnavailableException"/> in 503, and an
+    /// invalid <c>If-Match</c> header in 400. Requires <c>app.UseExceptionHandler()</c>.
     /// </summary>
     public static IServiceCollection AddVersionedStoreAnswers(this IServiceCollection services)
     {

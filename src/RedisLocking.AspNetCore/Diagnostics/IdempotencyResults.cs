@@ -1,33 +1,33 @@
 namespace RedisLocking.AspNetCore.Diagnostics;
 
-/// <summary>What happened to a request to an idempotent endpoint: the values of the tag <c>redislocking.result</c>.</summary>
+/// <summary>Defines the values of the <c>redislocking.result</c> tag for requests to idempotent endpoints.</summary>
 internal static class IdempotencyResults
 {
     /// <summary>The endpoint ran.</summary>
     public const string Executed = "executed";
 
-    /// <summary>The client got the stored answer.</summary>
+    /// <summary>The stored response was replayed.</summary>
     public const string Replayed = "replayed";
 
-    /// <summary>Another request with the key was running.</summary>
+    /// <summary>Another request with the same key was still running.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>The key belongs to a request with another content.</summary>
+    /// <summary>The key was already used for a request with different content.</summary>
     public const string Reused = "reused";
 
-    /// <summary>The request does not run again, but its first answer cannot be replayed.</summary>
+    /// <summary>The request was already processed, but its response can't be replayed.</summary>
     public const string Gone = "gone";
 
-    /// <summary>The request lost its lock while it ran, so its answer does not count.</summary>
+    /// <summary>The request lost its lock while it ran, so its response was discarded.</summary>
     public const string Lost = "lost";
 
     public const string Invalid = "invalid";
 
     public const string Unavailable = "unavailable";
 
-    /// <summary>The endpoint ran without a record, because the store was down.</summary>
+    /// <summary>The endpoint ran without a check for duplicates, because the store was unavailable.</summary>
     public const string Proceeded = "proceeded";
 
-    /// <summary>The client hung up while it waited for another request.</summary>
+    /// <summary>The client disconnected while it waited for another request.</summary>
     public const string Cancelled = "cancelled";
 }

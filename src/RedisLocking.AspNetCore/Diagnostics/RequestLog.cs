@@ -2,66 +2,90 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.AspNetCore.Diagnostics;
 
-/// <summary>All log messages of this package. The ids are stable, because alerts may use them. No message contains the name of a lock. The provider logs it.</summary>
+/// <summary>
+/// Defines the log messages of this package. Event IDs and event names are stable, because alerts can depend on them. The messages never contain lock
+/// names, which only the provider logs.
+/// </summary>
 internal static partial class RequestLog
 {
-    private const string LockInHandler = "Take the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a [Locked] request from it";
+    private const string LockInHandler = "Acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a [Locked] request from it";
 
-    [LoggerMessage(1, LogLevel.Debug, "A request to {Route} is refused: somebody else holds its lock")]
+    [LoggerMessage(1, LogLevel.Debug, "A request to {Route} was rejected because another caller holds its lock", EventName = "Refused")]
     public static partial void Refused(this ILogger logger, string route);
 
-    [LoggerMessage(2, LogLevel.Warning, "A request to {Route} is refused: it is unknown whether its lock is free")]
+    [LoggerMessage(2, LogLevel.Warning, "A request to {Route} was rejected because the lock store is unavailable", EventName = "RefusedUnavailable")]
     public static partial void RefusedUnavailable(this ILogger logger, string route, Exception failure);
 
-    [LoggerMessage(3, LogLevel.Warning, "A request to {Route} is served without its lock, as its policy '{Policy}' says: it is unknown whether the lock is free")]
+    [LoggerMessage(3, LogLevel.Warning,
+        "The lock store is unavailable. A request to {Route} is served without its lock, as allowed by policy '{Policy}'", EventName = "Proceeds")]
     public static partial void Proceeds(this ILogger logger, string route, string policy, Exception failure);
 
-    [LoggerMessage(4, LogLevel.Debug, "A request to {Route} is refused with {StatusCode}: {Why}")]
+    [LoggerMessage(4, LogLevel.Debug, "A request to {Route} was rejected with {StatusCode}: {Why}", EventName = "RefusedInvalid")]
     public static partial void RefusedInvalid(this ILogger logger, string route, int statusCode, string why);
 
-    [LoggerMessage(5, LogLevel.Debug, "The client cancelled a request to {Route} while it waited for its lock")]
+    [LoggerMessage(5, LogLevel.Debug, "The client canceled a request to {Route} while it was waiting for its lock", EventName = "GivenUp")]
     public static partial void GivenUp(this ILogger logger, string route);
 
-    [LoggerMessage(6, LogLevel.Warning, "The lock of a request to {Route} could not be released. The request is answered anyway")]
+    [LoggerMessage(6, LogLevel.Warning, "The lock of a request to {Route} could not be released. The response is not affected")]
     public static partial void ReleaseFailed(this ILogger logger, string route, Exception failure);
 
-    [LoggerMessage(7, LogLevel.Warning, "The lease of a request to {Route} was lost before the request ended")]
+    [LoggerMessage(7, LogLevel.Warning, "The lease of a request to {Route} was lost before the request ended", EventName = "Lost")]
     public static partial void Lost(this ILogger logger, string route);
 
-    [LoggerMessage(8, LogLevel.Error, "The endpoints have changed. {Mistake}")]
+    [LoggerMessage(8, LogLevel.Error, "An endpoint that changed after startup is invalid. {Mistake}", EventName = "WrongEndpoint")]
     public static partial void WrongEndpoint(this ILogger logger, string mistake);
 
-    [LoggerMessage(9, LogLevel.Warning, "The answer of a request to {Route} is sent, but could not be stored. If its client sends the request again, it runs again")]
+    [LoggerMessage(9, LogLevel.Warning,
+        "The response to a request to {Route} is sent, but could not be stored. If the client retries, the request runs again", EventName = "AnswerNotKept")]
     public static partial void AnswerNotKept(this ILogger logger, string route, Exception failure);
 
-    [LoggerMessage(10, LogLevel.Warning, "The answer of a request to {Route} is dropped: the request lost its lock, and another one with its key may have begun")]
+    [LoggerMessage(10, LogLevel.Warning,
+        "The response to a request to {Route} was discarded because the request lost its lock. Another request with the same key might have started",
+        EventName = "AnswerOutdated")]
     public static partial void AnswerOutdated(this ILogger logger, string route);
 
-    [LoggerMessage(11, LogLevel.Warning, "A request to {Route} runs although an earlier one may have run, as its policy '{Policy}' says: the store of the answers does not answer")]
+    [LoggerMessage(11, LogLevel.Warning,
+        "The idempotency store is unavailable. Processing the request to {Route} without checking for duplicates, as allowed by policy '{Policy}'")]
     public static partial void ProceedsWithoutRecord(this ILogger logger, string route, string policy, Exception failure);
 
-    [LoggerMessage(12, LogLevel.Warning, "The stored answer of a request to {Route} cannot be read. A process with another version may have written it")]
+    [LoggerMessage(12, LogLevel.Warning,
+        "The stored response for a request to {Route} cannot be read. A process with a different version might have written it",
+        EventName = "AnswerUnreadable")]
     public static partial void AnswerUnreadable(this ILogger logger, string route, Exception failure);
 
-    [LoggerMessage(13, LogLevel.Warning, "The answer of a request to {Route} is dropped: the request was aborted. If its client sends the request again, it runs again")]
+    [LoggerMessage(13, LogLevel.Warning,
+        "The response to a request to {Route} was discarded because the request was aborted. If the client retries, the request runs again",
+        EventName = "AnswerAborted")]
     public static partial void AnswerAborted(this ILogger logger, string route);
 
-    [LoggerMessage(14, LogLevel.Warning, "The answer of a request to {Route} is dropped: it was cut off, by a timeout or a swallowed exception")]
+    [LoggerMessage(14, LogLevel.Warning,
+        "The response to a request to {Route} was discarded because it was cut off by a timeout or a swallowed exception", EventName = "AnswerCutOff")]
     public static partial void AnswerCutOff(this ILogger logger, string route);
 
-    [LoggerMessage(15, LogLevel.Warning, "Answers that are stored in the {Store} are never replayed, because it is not the IAnswerStore. Add: services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<{Store}>())")]
+    [LoggerMessage(15, LogLevel.Warning,
+        "Responses that are stored in {Store} are never replayed, because it is not registered as the IAnswerStore. "
+        + "Call services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<{Store}>())",
+        EventName = "StoreUnread")]
     public static partial void StoreUnread(this ILogger logger, string store);
 
-    [LoggerMessage(16, LogLevel.Warning, "Middleware failed after the answer of a request to {Route} was stored, so a repeated request gets 410. If that middleware commits, call app.UseIdempotency() and app.UseLocking() before it")]
+    [LoggerMessage(16, LogLevel.Warning,
+        "Middleware failed after the response to a request to {Route} was stored, so a retry receives 410. "
+        + "If that middleware commits a transaction, call app.UseIdempotency() and app.UseLocking() before it",
+        EventName = "AnswerWithdrawn")]
     public static partial void AnswerWithdrawn(this ILogger logger, string route);
 
-    [LoggerMessage(17, LogLevel.Warning, "Several endpoints with the route {Route} look alike, so one may replay the answer of another. Give each a name with WithName(…)")]
+    [LoggerMessage(17, LogLevel.Warning,
+        "Multiple endpoints with the route {Route} cannot be distinguished, so one might replay the response of another. Call WithName(…) on each of them",
+        EventName = "TwinsLookAlike")]
     public static partial void TwinsLookAlike(this ILogger logger, string route);
 
-    [LoggerMessage(18, LogLevel.Warning, "A request to {Route} is refused: its transaction lost a lock, or its database failed")]
+    [LoggerMessage(18, LogLevel.Warning, "A request to {Route} was rejected because its transaction lost a lock or the database failed")]
     public static partial void TransactionFailed(this ILogger logger, string route, Exception failure);
 
-    [LoggerMessage(19, LogLevel.Warning, "The answer of {Route} is not in the commit of its fenced message {Message}, so a repeated request may run it again after a crash. Make the [Idempotent] endpoint [Fenced] too")]
+    [LoggerMessage(19, LogLevel.Warning,
+        "The response of {Route} is not stored in the transaction of its fenced message {Message}, so a retry after a crash might run the message again. "
+        + "Add [Fenced] to the [Idempotent] endpoint",
+        EventName = "AnswerBesideCommit")]
     public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
@@ -70,12 +94,12 @@ internal static partial class RequestLog
         + "Alternatively, add a route constraint, or add the trim modifier if the value is a string")]
     public static partial void UnknownTypes(this ILogger logger, string placeholders, string advice);
 
-    [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not cover its clicks and forms. {LockInHandler}")]
+    [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not apply to its event handlers. {LockInHandler}")]
     public static partial void PageIsInteractive(this ILogger logger, string page);
 
     [LoggerMessage(22, LogLevel.Warning,
-        $"If the router or a child makes the page {{Page}} interactive, its lock attributes do not cover its clicks and forms. {LockInHandler}. "
-        + "If the page and its children are static, say so with @attribute [ExcludeFromInteractiveRouting]")]
+        $"If the router or a child component makes the page {{Page}} interactive, its lock attributes do not apply to its event handlers. {LockInHandler}. "
+        + "If the page and its children are static, add @attribute [ExcludeFromInteractiveRouting]")]
     public static partial void PageMayBeInteractive(this ILogger logger, string page);
 
     [LoggerMessage(23, LogLevel.Warning,
@@ -83,45 +107,51 @@ internal static partial class RequestLog
         + "the handler uses. If valid requests can omit the value, add it to OptionalValues in [Locked]")]
     public static partial void SucceededWithoutValue(this ILogger logger, string route, string placeholder);
 
-    [LoggerMessage(24, LogLevel.Warning, "The bodies of these handlers have no such property: {Placeholders}. A placeholder needs the name that JSON has")]
+    [LoggerMessage(24, LogLevel.Warning, "The request models of these handlers have no such property: {Placeholders}. Use the JSON name of the property")]
     public static partial void NotInModel(this ILogger logger, string placeholders);
 
-    [LoggerMessage(25, LogLevel.Warning, "A form that was sent to {Route} is refused with 413. Raise IdempotencyPolicy.MaxRequestBytes, which is {MaxBytes}")]
+    [LoggerMessage(25, LogLevel.Warning,
+        "A form that was sent to {Route} was rejected with 413. Increase IdempotencyPolicy.MaxRequestBytes, which is {MaxBytes}")]
     public static partial void FormTooLarge(this ILogger logger, string route, int maxBytes);
 
     [LoggerMessage(26, LogLevel.Warning,
-        "{Route} takes its lock before it looks for a stored answer, so a repeated request can get 409. Call app.UseIdempotency() before app.UseLocking()")]
+        "{Route} acquires its lock before it checks for a stored response, so a retry can receive 409. Call app.UseIdempotency() before app.UseLocking()")]
     public static partial void LockedBeforeReplay(this ILogger logger, string route);
 
     [LoggerMessage(27, LogLevel.Error, "{Mistake}")]
     public static partial void Unprotected(this ILogger logger, string mistake);
 
     [LoggerMessage(28, LogLevel.Information,
-        "These values name their locks as they are sent, because what their handlers get cannot be seen: {Placeholders}. "
-        + "That matters if a model or a binder changes them. {Advice}")]
+        "These placeholders use the raw request value, because the value that the handler receives is not accessible: {Placeholders}. "
+        + "If a model or a binder changes such a value, the changed value is not locked. {Advice}")]
     public static partial void Unchecked(this ILogger logger, string placeholders, string advice);
 
     [LoggerMessage(29, LogLevel.Warning,
-        "No request to {Route} has had a value for {Placeholder} yet, and one has succeeded without a key. Check that Key names what clients send")]
+        "No request to {Route} has had a value for {Placeholder} yet, and a request succeeded without an idempotency key. "
+        + "Check that Key refers to the value that clients send")]
     public static partial void SucceededWithoutKey(this ILogger logger, string route, string placeholder);
 
     [LoggerMessage(30, LogLevel.Error,
-        "ForRoute(\"{Route}\") seems only to show a form, but its lock or key needs what is sent. Choose the route to which the form is sent")]
+        "ForRoute(\"{Route}\") seems only to show a form, but its lock name or idempotency key requires the submitted values. "
+        + "Specify the route that the form is posted to")]
     public static partial void OnlyShowsForm(this ILogger logger, string route);
 
     [LoggerMessage(31, LogLevel.Warning,
-        "An earlier start of this application kept its idempotent answers outside of Redis, with AddFencing or another IAnswerStore. They are "
-        + "not found any more, so a repeat of such a request runs again. To prevent that, keep that store until its answers have expired")]
+        "This application previously stored its idempotent responses outside of Redis, with AddFence, AddFencing or a custom IAnswerStore. These responses "
+        + "are no longer found, so a retry of such a request runs again. To prevent that, use the previous store until its responses have expired",
+        EventName = "AnswersLeftBehind")]
     public static partial void AnswersLeftBehind(this ILogger logger);
 
-    [LoggerMessage(32, LogLevel.Debug, "Redis could not be asked whether an earlier start kept its idempotent answers elsewhere")]
+    [LoggerMessage(32, LogLevel.Debug,
+        "Failed to check in Redis whether this application previously used a different idempotency store", EventName = "AnswersNotCompared")]
     public static partial void AnswersNotCompared(this ILogger logger, Exception failure);
 
-    [LoggerMessage(33, LogLevel.Warning, "A request is answered with 503, because it has lost its lock or could not ask for it")]
+    [LoggerMessage(33, LogLevel.Warning,
+        "A request failed with 503 because it lost its lock or the lock store is unavailable", EventName = "EndedUnavailable")]
     public static partial void EndedUnavailable(this ILogger logger, Exception failure);
 
     [LoggerMessage(34, LogLevel.Warning,
-        "No request to {Route} has had an Idempotency-Key yet, and one has succeeded without it, so a repeat would run again. Let clients send the "
-        + "header, or name another place with Key. To refuse such requests, set RequireKey = true in [Idempotent]")]
+        "No request to {Route} has had an Idempotency-Key yet, and a request succeeded without it, so a retry would run again. Send the header from "
+        + "clients, or set Key to read the key from another location. To reject such requests, set RequireKey = true in [Idempotent]")]
     public static partial void SucceededWithoutHeader(this ILogger logger, string route);
 }

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace RedisLocking.AspNetCore.Diagnostics;
 
-/// <summary>The meter <c>RedisLocking.AspNetCore</c>: the results of requests to locked endpoints. Durations are in seconds.</summary>
+/// <summary>Records the metrics of the <c>RedisLocking.AspNetCore</c> meter for locked and idempotent endpoints. Durations are in seconds.</summary>
 internal sealed class RequestMetrics
 {
     public const string MeterName = "RedisLocking.AspNetCore";
@@ -23,9 +23,12 @@ internal sealed class RequestMetrics
         _time = time ?? TimeProvider.System;
         var meter = factory.Create(MeterName);
         _requests = meter.CreateCounter<long>("redislocking.requests", "{request}", "Requests to locked endpoints, by route, policy and result.");
-        _waits = meter.CreateHistogram("redislocking.request.wait.duration", "s", "Time from the request for the lock to the answer, by route, policy and result.", advice: Durations);
-        _holds = meter.CreateHistogram("redislocking.request.hold.duration", "s", "Time from the grant to the end of the release, by route and policy.", advice: Durations);
-        _idempotent = meter.CreateCounter<long>("redislocking.idempotent.requests", "{request}", "Requests to idempotent endpoints, by route, policy and result.");
+        _waits = meter.CreateHistogram(
+            "redislocking.request.wait.duration", "s", "Time that a request waited for its lock, by route, policy and result.", advice: Durations);
+        _holds = meter.CreateHistogram(
+            "redislocking.request.hold.duration", "s", "Time from the acquisition until the release completed, by route and policy.", advice: Durations);
+        _idempotent = meter.CreateCounter<long>(
+            "redislocking.idempotent.requests", "{request}", "Requests to idempotent endpoints, by route, policy and result.");
     }
 
     public long Now() => _time.GetTimestamp();
@@ -39,14 +42,14 @@ internal sealed class RequestMetrics
             _waits.Record(_time.GetElapsedTime(since).TotalSeconds, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
     }
 
-    /// <summary>Counts a request that ended before it requested its lock.</summary>
+    /// <summary>Counts a request without recording a wait time.</summary>
     public void Count(RequestTags tags, string result)
     {
         if (_requests.Enabled)
             _requests.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
     }
 
-    /// <summary>A request to an idempotent endpoint. The result is one of <see cref="IdempotencyResults"/>.</summary>
+    /// <summary>Counts a request to an idempotent endpoint. The result is one of the <see cref="IdempotencyResults"/> values.</summary>
     public void CountIdempotent(RequestTags tags, string result)
     {
         if (_idempotent.Enabled)

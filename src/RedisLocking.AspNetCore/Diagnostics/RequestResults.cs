@@ -1,6 +1,6 @@
 namespace RedisLocking.AspNetCore.Diagnostics;
 
-/// <summary>The results of requests to locked endpoints: the values of the tag <c>redislocking.result</c>.</summary>
+/// <summary>Defines the values of the <c>redislocking.result</c> tag for requests to locked endpoints.</summary>
 internal static class RequestResults
 {
     public const string Granted = "granted";
@@ -8,12 +8,12 @@ internal static class RequestResults
     public const string Unavailable = "unavailable";
     public const string Invalid = "invalid";
 
-    /// <summary>Processed without the lock, because the store was down.</summary>
+    /// <summary>The request ran without the lock, because the lock store was unavailable.</summary>
     public const string Proceeded = "proceeded";
 
-    /// <summary>Processed without at least one of its locks, because a placeholder had no value.</summary>
+    /// <summary>The request ran without at least one of its locks, because a placeholder had no value.</summary>
     public const string NoValue = "no_value";
 
-    /// <summary>The client closed the connection while the request waited.</summary>
+    /// <summary>The client disconnected while the request was waiting for its lock.</summary>
     public const string Cancelled = "cancelled";
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.AspNetCore.Diagnostics;
 
-/// <summary>The tags of a request in metrics and logs: its route and the name of its policy. Created once per endpoint.</summary>
+/// <summary>Contains the route and the policy name that identify an endpoint in metrics and logs. Created once per endpoint.</summary>
 internal sealed class RequestTags(string route, string policy)
 {
     private const string RouteName = "http.route";
@@ -11,7 +11,7 @@ internal sealed class RequestTags(string route, string policy)
 
     public string Policy => policy;
 
-    // The name of the lock is not a tag, because there may be millions of names.
+    // The lock name isn't a tag, because its cardinality is unbounded.
     public KeyValuePair<string, object?> RouteTag { get; } = new(RouteName, route);
 
     public KeyValuePair<string, object?> PolicyTag { get; } = new(PolicyName, policy);

@@ -5,7 +5,10 @@ using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Applies conventions to some routes of a builder. All its endpoints have this object as metadata, so that the start can check it.</summary>
+/// <summary>
+/// Represents a <c>ForRoute</c> call, and applies conventions to the selected routes of a builder. Every endpoint of that builder has this object as
+/// metadata, so that the selection can be validated at startup.
+/// </summary>
 internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<RoutePattern> routes) : IEndpointConventionBuilder
 {
     private readonly List<Action<EndpointBuilder>> _conventions = [];
@@ -14,13 +17,16 @@ internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<R
 
     public HashSet<string> Routes { get; } = new(routes.Select(TextOf), StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>What the conventions of any choice have added to the endpoint.</summary>
+    /// <summary>Gets the metadata that the conventions of all <c>ForRoute</c> calls have added to the endpoint.</summary>
     public static IEnumerable<object> AddedTo(Endpoint endpoint) => endpoint.Metadata.GetOrderedMetadata<Mark>().SelectMany(static mark => mark.Added);
 
-    /// <summary>Whether a convention of any choice was applied to the endpoint.</summary>
+    /// <summary>Determines whether a convention of any <c>ForRoute</c> call was applied to the endpoint.</summary>
     public static bool Include(Endpoint endpoint) => endpoint.Metadata.GetMetadata<Mark>() is not null;
 
-    /// <summary>Constraints and optional parameters do not count. A conventional route has the names of its controller and action in their places.</summary>
+    /// <summary>
+    /// Formats a route for comparison, without constraints and optional parameters. In a conventional route, the controller and action parameters are
+    /// replaced by their values.
+    /// </summary>
     public static string TextOf(RoutePattern route)
     {
         var segments = route.PathSegments.Where(static segment => segment.Parts is not [RoutePatternParameterPart { IsOptional: true }]);
@@ -40,13 +46,14 @@ internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<R
 
     public void Finally(Action<EndpointBuilder> finallyConvention) => all.Finally(OnlyChosen(finallyConvention));
 
-    /// <summary>Applies the conventions to a finished endpoint, unless it has their mark.</summary>
+    /// <summary>Applies the conventions to an endpoint that is already built, unless they were applied while it was built.</summary>
     public Endpoint Complete(Endpoint endpoint, IServiceProvider services)
     {
         if (endpoint.RequestDelegate is null || endpoint.Metadata.GetOrderedMetadata<Mark>().Any(mark => mark.Chosen == this))
             return endpoint;
 
-        var builder = new RouteEndpointBuilder(endpoint.RequestDelegate, (endpoint as RouteEndpoint)?.RoutePattern ?? RoutePatternFactory.Parse(""), order: 0)
+        var pattern = (endpoint as RouteEndpoint)?.RoutePattern ?? RoutePatternFactory.Parse("");
+        var builder = new RouteEndpointBuilder(endpoint.RequestDelegate, pattern, order: 0)
         {
             ApplicationServices = services,
             DisplayName = endpoint.DisplayName,

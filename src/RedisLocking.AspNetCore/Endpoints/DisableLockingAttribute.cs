@@ -1,8 +1,8 @@
 namespace RedisLocking;
 
 /// <summary>
-/// The endpoint takes no lock, although its group, controller or base class has <see cref="LockedAttribute"/>. If an endpoint
-/// has several of these attributes and conventions, the last one applies.
+/// Specifies that an endpoint acquires no lock, even if its group, controller, or base class has <see cref="LockedAttribute"/>. If an endpoint has
+/// multiple lock attributes or conventions, the last one applies.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class DisableLockingAttribute : Attribute;

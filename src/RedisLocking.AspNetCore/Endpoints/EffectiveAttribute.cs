@@ -6,19 +6,26 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Decides between an attribute and the one that switches it off. The last in the metadata wins, unless it is only inherited.</summary>
+/// <summary>
+/// Determines whether an attribute or its disabling counterpart applies to an endpoint. The last one in the metadata takes precedence, unless it's
+/// inherited and the derived member overrides it.
+/// </summary>
 internal static class EffectiveAttribute<TOn, TOff>
     where TOn : Attribute
     where TOff : Attribute, new()
 {
-    /// <summary>What a convention adds to switch the attribute off. It is never taken for the attribute of a class.</summary>
+    /// <summary>The instance that a convention adds to disable the attribute. Its identity distinguishes it from an attribute on a class.</summary>
     public static readonly TOff OffByConvention = new();
 
-    /// <summary>The attribute that applies. Null if there is none, or if it is switched off.</summary>
-    public static TOn? Of(IReadOnlyList<object> metadata) =>
-        metadata.OfType<TOn>().LastOrDefault() is var last && last is not null && metadata.OfType<TOff>().Any() ? FindWinner(metadata) as TOn : last;
+    /// <summary>Returns the attribute that applies, or null if there's none or it's disabled.</summary>
+    public static TOn? Of(IReadOnlyList<object> metadata)
+    {
+        var last = metadata.OfType<TOn>().LastOrDefault();
+        var mayBeDisabled = last is not null && metadata.OfType<TOff>().Any();
+        return mayBeDisabled ? FindWinner(metadata) as TOn : last;
+    }
 
-    // ASP.NET Core lists the inherited attributes of a member after its own, so a base class would overrule the class that derives from it.
+    // ASP.NET Core lists the inherited attributes of a member after its declared ones, so a base class would override its derived class.
     private static object FindWinner(IReadOnlyList<object> metadata)
     {
         var settings = SettingsIn(metadata);
@@ -34,7 +41,7 @@ internal static class EffectiveAttribute<TOn, TOff>
         return settings[^1];
     }
 
-    // Reflection makes new objects each time, so the pair is recognized by its types.
+    // Reflection creates new attribute instances on each call, so the pair is identified by its types.
     private static void RemoveInherited(List<object> settings, Type nearer, Type inherited)
     {
         for (var index = 1; index < settings.Count; index++)

@@ -6,13 +6,16 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// <summary>Finds the lock that applies to an endpoint.</summary>
 internal static class EffectiveLock
 {
-    /// <summary>The lock. Null if there is none, or if <c>[DisableLocking]</c> overrules it.</summary>
+    /// <summary>Returns the lock attribute, or null if there's none or <c>[DisableLocking]</c> overrides it.</summary>
     public static LockedAttribute? Of(IReadOnlyList<object> metadata) => EffectiveAttribute<LockedAttribute, DisableLockingAttribute>.Of(metadata);
 
-    /// <summary>Gives an endpoint of FastEndpoints that has no setting of its own the lock of its request class.</summary>
-    public static Endpoint WithLockOfRequest(Endpoint endpoint) =>
-        FastEndpoint.Of(endpoint) is { LockOfRequest: { } locked } fast
-        && !endpoint.Metadata.Any(static one => one is LockedAttribute or DisableLockingAttribute)
-            ? endpoint.With(run: null, locked, new LockOfRequest(fast.Request!))
-            : endpoint;
+    /// <summary>Adds the lock of the request class to a FastEndpoints endpoint, unless the endpoint has its own lock setting.</summary>
+    public static Endpoint WithLockOfRequest(Endpoint endpoint)
+    {
+        if (FastEndpoint.Of(endpoint) is not { LockOfRequest: { } locked } fastEndpoint)
+            return endpoint;
+
+        var hasLockSetting = endpoint.Metadata.Any(static item => item is LockedAttribute or DisableLockingAttribute);
+        return hasLockSetting ? endpoint : endpoint.With(run: null, locked, new LockOfRequest(fastEndpoint.Request!));
+    }
 }

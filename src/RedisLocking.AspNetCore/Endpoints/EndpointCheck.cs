@@ -8,8 +8,8 @@ using RedisLocking.AspNetCore.Diagnostics;
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>
-/// Checks the locks of all endpoints before the server listens. A mistake stops the start. If endpoints change later, a
-/// mistake is logged, and requests to that endpoint fail.
+/// Validates the locks of all endpoints before the server starts listening, and throws if one is invalid. If an endpoint becomes invalid after
+/// startup, the error is logged and its requests fail.
 /// </summary>
 internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogger<EndpointCheck> logger) : IDisposable
 {
@@ -45,8 +45,11 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
             mistakes.AddRange(RazorPages.FindMistakes(endpoint));
             try
             {
-                if (locks.Find(endpoint) is not null && endpoint.Metadata.GetMetadata<HttpConnectionDispatcherOptions>() is { } connections)
-                    connections.Transports &= ~HttpTransportType.LongPolling; // No request would hold the lock between two polls.
+                var isLocked = locks.Find(endpoint) is not null;
+
+                // With long polling, no request would hold the lock of a hub between two polls.
+                if (isLocked && endpoint.Metadata.GetMetadata<HttpConnectionDispatcherOptions>() is { } connections)
+                    connections.Transports &= ~HttpTransportType.LongPolling;
             }
             catch (InvalidOperationException mistake)
             {
@@ -54,18 +57,18 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
             }
         }
 
-        // The lock of an endpoint with a mistake cannot be read.
+        // The next check reads the lock of each endpoint, which would throw for an invalid one.
         return mistakes.Count > 0 ? mistakes : [.. FindUnlocked(endpoints.Select(pages.Load))];
     }
 
-    // No request takes a lock whose name needs the body, if its route serves only GET.
+    // If a lock name requires the body, a route that serves only GET never acquires the lock.
     private IEnumerable<string> FindUnlocked(IEnumerable<Endpoint> endpoints) =>
         endpoints.OfType<RouteEndpoint>().Where(endpoint => ChosenRoutes.Include(endpoint) && locks.Find(endpoint) is { Locked.Methods: null })
             .GroupBy(static endpoint => ChosenRoutes.TextOf(endpoint.RoutePattern), StringComparer.OrdinalIgnoreCase)
             .Where(route => !route.Any(CanTake))
             .Select(static route =>
-                $"ForRoute(\"{route.Key}\") serves only GET, but the name of its lock needs the form or the body, so no request would take the lock. "
-                + "Choose the route to which the form is sent.");
+                $"ForRoute(\"{route.Key}\") serves only GET, but its lock name requires the form or the body, so no request would acquire the lock. "
+                + "Specify the route that the form is posted to.");
 
     private bool CanTake(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods || methods.Any(locks.Find(endpoint)!.IsTakenBy);

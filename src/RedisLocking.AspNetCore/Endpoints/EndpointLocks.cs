@@ -8,7 +8,7 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Finds the lock of an endpoint. The result is cached as long as the endpoint exists.</summary>
+/// <summary>Creates the <see cref="EndpointLock"/> of each endpoint, and caches it for the lifetime of the endpoint.</summary>
 internal sealed class EndpointLocks
 {
     private readonly ConditionalWeakTable<Endpoint, EndpointLock?> _known = [];
@@ -23,8 +23,8 @@ internal sealed class EndpointLocks
         _learn = endpoint => EffectiveLock.Of(endpoint.Metadata) is { } locked ? Make(endpoint, locked) : null;
     }
 
-    /// <summary>The lock of the endpoint. Null if it takes none.</summary>
-    /// <exception cref="InvalidOperationException">The lock of the endpoint is wrong. This is found at startup.</exception>
+    /// <summary>Returns the lock of the endpoint, or null if it has none.</summary>
+    /// <exception cref="InvalidOperationException">The lock is invalid. The startup checks normally report this before any request.</exception>
     public EndpointLock? Find(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<LockedAttribute>() is null ? null : _known.GetValue(endpoint, _learn);
 
@@ -33,12 +33,13 @@ internal sealed class EndpointLocks
         try
         {
             if (locked.Inner is not null)
-                throw new FormatException($"{nameof(LockedAttribute.Inner)} of [Locked] is for a message that wraps another one. Remove it.");
+                throw new FormatException($"{nameof(LockedAttribute.Inner)} of [Locked] applies only to a message that wraps another message. Remove it.");
             if (locked.Templates.Count == 0)
                 throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
 
             var (policies, policyName) = PoliciesOf(endpoint, locked);
-            var (policy, bindings) = (policies.For(locked), new EndpointBindings(endpoint, _services));
+            var policy = policies.For(locked);
+            var bindings = new EndpointBindings(endpoint, _services);
             var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = locked.OptionalValues };
             var names = new NameReader(locked.Templates, bindings, rules);
             var asksToProceed = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
@@ -58,18 +59,18 @@ internal sealed class EndpointLocks
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
-            throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' cannot take its lock. {mistake.Message}", mistake);
+            throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' has an invalid lock. {mistake.Message}", mistake);
         }
     }
 
-    // Requests without the value would run without the lock, and the application has not asked for that.
+    // If no handler input matches a placeholder, every request might run without the lock, although the application didn't opt in to that.
     private static void ThrowIfNeverFilled(NameReader names, EndpointBindings bindings)
     {
         if (names.Values.FirstOrDefault(value => !bindings.MayHave(value.Placeholder))?.Placeholder is not { } unknown)
             return;
 
         var hint = unknown.Source is null
-            ? $"A value of the JSON body is written {{body:{unknown.Path}}}, and one that only the lock needs {{query:{unknown.Path}}}."
+            ? $"A value in the JSON body is written {{body:{unknown.Path}}}. For a query parameter that only the lock reads, write {{query:{unknown.Path}}}."
             : $"Use the name that the value has in the {(unknown.Source is "form" ? "form" : "JSON")}.";
         throw new FormatException(
             $"The placeholder {unknown} does not match any input of the handler, so requests might run without the lock. {hint} "
@@ -82,5 +83,6 @@ internal sealed class EndpointLocks
             ? (new LockPolicies { Default = own.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }, "own")
             : (_policies.Value, locked.Policy ?? "default");
 
+    /// <summary>Gets the raw route pattern, or the display name if the endpoint has no route.</summary>
     public static string Route(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
 }

@@ -3,14 +3,14 @@ using System.Reflection;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Reads the metadata of a gRPC method, whose assembly this package does not reference.</summary>
+/// <summary>Reads the metadata of a gRPC method through reflection, because this package doesn't reference gRPC.</summary>
 internal static class GrpcMethods
 {
     private const string Metadata = "Grpc.AspNetCore.Server.GrpcMethodMetadata";
 
     public static bool IsMetadata(object metadata) => metadata.GetType().FullName == Metadata;
 
-    /// <summary>The class of the service, and the method that serves the call.</summary>
+    /// <summary>Gets the service class and the method that handles the call.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "gRPC keeps the public methods of a service, because it binds them by name too.")]
     public static MemberInfo[] MembersOf(object metadata)
     {

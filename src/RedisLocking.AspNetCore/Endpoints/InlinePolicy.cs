@@ -1,4 +1,4 @@
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>The policy that was passed to <c>RequireLock</c> for this lock. It replaces a named policy.</summary>
+/// <summary>Associates a lock with the policy that was passed to <c>RequireLock</c>. That policy is used instead of a named one.</summary>
 internal sealed record InlinePolicy(LockedAttribute Locked, LockPolicy Policy);

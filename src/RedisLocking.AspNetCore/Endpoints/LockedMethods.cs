@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>The HTTP methods with which requests of an endpoint take its lock.</summary>
+/// <summary>Represents the HTTP methods for which an endpoint acquires its lock.</summary>
 internal sealed class LockedMethods
 {
     private const string Get = "GET";
@@ -28,18 +28,21 @@ internal sealed class LockedMethods
         _areLocked = areLocked;
     }
 
-    /// <exception cref="FormatException">The attribute has a method that the endpoint does not serve, or that cannot have the required form.</exception>
+    /// <exception cref="FormatException">The attribute lists no method, an unknown method, or GET for a lock name that requires a form.</exception>
     public static LockedMethods Of(Endpoint endpoint, LockedAttribute locked, NameReader names)
     {
         if (locked.Methods is { } methods)
             return new LockedMethods(Checked(endpoint, methods, names.ReadsForm), areLocked: true);
 
-        // A connection is one long GET. The client's other requests belong to the same connection, and its own lock would refuse them.
+        // A hub connection is one long GET request. The client's other requests belong to the same connection, and would conflict with its lock.
         if (IsConnection(endpoint))
             return OnlyGet;
 
-        // A page is one endpoint for the GET that shows the form and the POST that sends it. A route may have an endpoint for each.
-        return (names.ReadsForm && IsPage(endpoint)) || ((names.ReadsForm || names.ReadsJson) && ChosenRoutes.Include(endpoint)) ? AllButGet : All;
+        // A single page endpoint handles both the GET that displays the form and the POST that submits it. A route that's selected with ForRoute can
+        // also serve both. The GET has no body to read the lock name from.
+        var readsBody = names.ReadsForm || names.ReadsJson;
+        var excludesGet = (names.ReadsForm && IsPage(endpoint)) || (readsBody && ChosenRoutes.Include(endpoint));
+        return excludesGet ? AllButGet : All;
     }
 
     public bool Include(string method) => _methods.Contains(WithoutVariants(method), StringComparer.OrdinalIgnoreCase) == _areLocked;
@@ -47,25 +50,29 @@ internal sealed class LockedMethods
     private static string[] Checked(Endpoint endpoint, string[] methods, bool readsForm)
     {
         if (methods.Length == 0)
-            throw new FormatException("Methods of [Locked] is empty, so no request would take the lock. Add methods, as in Methods = [\"POST\"], or remove it.");
+            throw new FormatException("Methods of [Locked] is empty, so no request would acquire the lock. Remove it, or write Methods = [\"POST\"].");
 
         var known = Standard.Concat(endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []);
         if (methods.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
             throw new FormatException($"Methods of [Locked] has '{unknown}', which is not an HTTP method that the endpoint serves.");
 
         string[] distinct = [.. methods.Select(WithoutVariants)];
-        return readsForm && distinct.Contains(Get, StringComparer.OrdinalIgnoreCase)
-            ? throw new FormatException("Methods of [Locked] has GET, but a GET request has no form, which the name of the lock needs. Remove GET, or use another value in the name.")
-            : distinct;
+        if (readsForm && distinct.Contains(Get, StringComparer.OrdinalIgnoreCase))
+        {
+            throw new FormatException(
+                "Methods of [Locked] includes GET, but a GET request has no form to read the lock name from. Remove GET, or use another placeholder.");
+        }
+
+        return distinct;
     }
 
-    // HEAD runs the same handler as GET. A WebSocket begins with GET over HTTP/1.1 and with CONNECT over HTTP/2.
+    // HEAD runs the same handler as GET. A WebSocket connection starts with GET over HTTP/1.1, and with CONNECT over HTTP/2.
     private static string WithoutVariants(string method) => HttpMethods.IsHead(method) || HttpMethods.IsConnect(method) ? Get : method;
 
     private static bool IsPage(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null || endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
 
-    // The negotiate endpoint beside the hub has both kinds of metadata.
+    // The negotiate endpoint of a hub also has HubMetadata.
     private static bool IsConnection(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<HubMetadata>() is not null && endpoint.Metadata.GetMetadata<NegotiateMetadata>() is null;
 }

@@ -5,30 +5,30 @@ using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>
-/// Loads the models of Razor Pages before their first request. ASP.NET Core loads them at that request, so until then the
-/// mapped endpoint of a page does not have the attributes of its model.
+/// Loads the models of Razor Pages at startup. ASP.NET Core loads a model on the first request, so until then the mapped endpoint of a page lacks the
+/// attributes of its model.
 /// </summary>
-/// <param name="loader">ASP.NET Core's loader, which caches its results. Null in an application without pages.</param>
+/// <param name="loader">The page loader, which caches its results. Null if the application has no Razor Pages.</param>
 internal sealed class RazorPages(PageLoader? loader)
 {
-    /// <summary>The endpoint that serves the requests. Returns the same endpoint if it is not a page.</summary>
+    /// <summary>Returns the endpoint that serves the requests to a page, or the same endpoint if it isn't a page.</summary>
     public Endpoint Load(Endpoint endpoint)
     {
         if (loader is null || endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not { } page || page is CompiledPageActionDescriptor)
             return endpoint;
 
-        // A page that is not compiled yet, as during development, is checked at its first request.
+        // A page that isn't compiled yet, for example during development, is validated on its first request.
         var loading = loader.LoadAsync(page, endpoint.Metadata);
         return loading.IsCompletedSuccessfully ? loading.Result.Endpoint ?? endpoint : endpoint;
     }
 
-    /// <summary>Finds lock attributes on handler methods. They have no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
+    /// <summary>Finds lock attributes on handler methods. They have no effect there, because the handler is selected after all middleware has run.</summary>
     public static IEnumerable<string> FindMistakes(Endpoint endpoint) =>
         HandlersWith(endpoint, typeof(LockedAttribute), typeof(DisableLockingAttribute)).Select(handler =>
             $"{handler} cannot have its own lock, and cannot disable the lock of the page. "
-            + "Put [Locked] on the page model, and list the methods that take the lock: [Locked(\"order:{id}\", Methods = [\"POST\"])].");
+            + "Put [Locked] on the page model, and list the HTTP methods to lock: [Locked(\"order:{id}\", Methods = [\"POST\"])].");
 
-    /// <summary>The handler methods of a page that have one of these attributes, each as the beginning of a message.</summary>
+    /// <summary>Describes each handler method that has one of the attributes. A description is used as the subject of an error message.</summary>
     public static IEnumerable<string> HandlersWith(Endpoint endpoint, params Type[] attributes) =>
         from handler in endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>()?.HandlerMethods ?? []
         let method = handler.MethodInfo

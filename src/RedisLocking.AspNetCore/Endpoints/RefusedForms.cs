@@ -4,30 +4,33 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Shows a page again with its conflict, without running its handler. The <see cref="LockRejectedContext"/> is a feature of that request.</summary>
+/// <summary>
+/// Displays a page again with a conflict error, without running its handler. While the page is rendered, the <see cref="LockRejectedContext"/> is a
+/// feature of the request.
+/// </summary>
 internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
 {
     public static readonly RefusedForms Filter = new();
 
-    // After the page's own filters, which may load what the view needs.
+    // Runs after the application's page filters, which might load data that the view requires.
     public int Order => int.MaxValue;
 
-    /// <exception cref="FormatException">The endpoint cannot show a form without its lock.</exception>
+    /// <exception cref="FormatException">The endpoint can't display a form without its lock.</exception>
     public static void ThrowIfImpossible(Endpoint endpoint, LockedMethods methods)
     {
         const string option = $"{nameof(LockedAttribute.ShowConflictInForm)} of [Locked]";
         if (endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null)
             return;
         if (!endpoint.IsBlazorPage())
-            throw new FormatException($"{option} works only on a Razor Page or a Blazor page. Remove it, and write your own answer in OnRejected.");
+            throw new FormatException($"{option} works only on a Razor Page or a Blazor page. Remove it, and write a custom response in OnRejected.");
         if (methods.Include(HttpMethods.Get))
-            throw new FormatException($"{option} shows the page as a GET does, which needs the lock too. Add Methods = [\"POST\"].");
+            throw new FormatException($"{option} renders the page as a GET request, which also requires the lock. Add Methods = [\"POST\"].");
     }
 
     public static bool IsShowing(HttpContext context) => context.Features.Get<LockRejectedContext>() is not null;
 
-    /// <param name="refusal">The request and its conflict.</param>
-    /// <param name="page">Runs the endpoint.</param>
+    /// <param name="refusal">The rejected request.</param>
+    /// <param name="page">The delegate that runs the endpoint.</param>
     public static async Task ShowAsync(LockRejectedContext refusal, RequestDelegate page)
     {
         var context = refusal.HttpContext;
@@ -35,7 +38,7 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
         context.Features.Set(refusal);
         try
         {
-            // Blazor has no filters, and calls the handler of a form for every POST.
+            // Blazor has no filters, and calls the form handler for every POST request.
             if (context.GetEndpoint() is { } endpoint && endpoint.IsBlazorPage())
                 context.Request.Method = HttpMethods.Get;
             await page(context).ConfigureAwait(false);

@@ -4,19 +4,22 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Guards a <c>Require…</c> call in an application that has registered nothing of RedisLocking, so that no other guard exists.</summary>
+/// <summary>
+/// Prevents an endpoint with a <c>Require…</c> convention from running unprotected if the application has registered no RedisLocking services. No
+/// other check exists in that case.
+/// </summary>
 internal static class UnregisteredConvention
 {
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="name">The name of the attribute.</param>
-    /// <param name="effective">Returns the attribute that applies, or null if the endpoint has switched it off.</param>
+    /// <param name="effective">Returns the attribute that applies, or null if the endpoint disables it.</param>
     public static void Guard(IEndpointConventionBuilder builder, string name, Func<IReadOnlyList<object>, Attribute?> effective) =>
         builder.Add(endpoint =>
         {
             if (IsGuarded(endpoint.ApplicationServices) || endpoint.RequestDelegate is not { } run)
                 return;
 
-            // Some kinds of endpoints are built without the application's services, so the first request decides.
+            // Some endpoint types are built without the application's services, so check again on the first request.
             var isAllowed = false;
             endpoint.RequestDelegate = context =>
             {
@@ -27,6 +30,6 @@ internal static class UnregisteredConvention
             };
         });
 
-    // This service comes with the guards.
+    // EndpointGuards registers this service.
     private static bool IsGuarded(IServiceProvider services) => services.GetService<RazorPages>() is not null;
 }

@@ -9,16 +9,16 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Frameworks;
 
-/// <summary>Shows a locked request the arguments of its action or page.</summary>
+/// <summary>The MVC filter that checks the bound arguments of a locked action or Razor Page, and acquires any lock that's still missing.</summary>
 internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
-    // The application's filters run under the right lock, and may change the arguments again.
+    // The first instance ensures that the application's filters run under the correct lock. The last one detects arguments that they change.
     private static readonly ActionArguments First = new(int.MinValue);
     private static readonly ActionArguments Last = new(int.MaxValue);
 
     public int Order => order;
 
-    /// <summary>Adds all filters that the attributes of the endpoint need. Among those of one order, the scope decides.</summary>
+    /// <summary>Adds all MVC filters that the endpoint's attributes require. Filters with the same order are sorted by scope.</summary>
     public static Endpoint Show(Endpoint endpoint)
     {
         if (EffectiveLock.Of(endpoint.Metadata) is { } locked)
@@ -64,7 +64,8 @@ internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPag
             ModelState = context.ModelState,
             IsAfterFilters = this == Last,
         };
-        if (await LockedRequest.CheckAsync(context.HttpContext, arguments).ConfigureAwait(false) is not { } refusal)
+        var refusal = await LockedRequest.CheckAsync(context.HttpContext, arguments).ConfigureAwait(false);
+        if (refusal is null)
             await next().ConfigureAwait(false);
         else if (LockedRequest.Of(context.HttpContext)!.Lock.Locked.ShowConflictInForm)
             await refusal.ExecuteAsync(context.HttpContext, page: async _ => await next().ConfigureAwait(false)).ConfigureAwait(false);

@@ -11,8 +11,8 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Frameworks;
 
 /// <summary>
-/// Stands for a first and a last pre-processor of FastEndpoints. Both show a locked request its arguments, which the application's pre-processors
-/// may change. The last also tells an idempotent request that its handler begins.
+/// Acts as the first and the last FastEndpoints pre-processor. Both check the bound request, because the application's pre-processors can change it.
+/// The last one also records that the handler of an idempotent request starts.
 /// </summary>
 [SuppressMessage("Performance", "CA1852", Justification = "The proxy derives from it.")]
 internal class FastEndpointArguments : DispatchProxy
@@ -22,36 +22,46 @@ internal class FastEndpointArguments : DispatchProxy
 
     private bool _isLast;
 
-    /// <summary>Returns the same endpoint under native AOT, or if this version of FastEndpoints has no place for the pre-processors.</summary>
+    /// <summary>Adds the pre-processors. Returns the endpoint unchanged under Native AOT, or if this version of FastEndpoints isn't supported.</summary>
     public static Endpoint Show(Endpoint endpoint, FastEndpoint fast)
     {
-        if (!RuntimeFeature.IsDynamicCodeSupported || PreProcessor is null || (fast.PreProcessors, endpoint.RequestDelegate) is not ({ } processors, { } run))
+        if (!RuntimeFeature.IsDynamicCodeSupported || PreProcessor is null)
+            return endpoint;
+        if (fast.PreProcessors is not { } processors || endpoint.RequestDelegate is not { } run)
             return endpoint;
 
         if (!processors.OfType<FastEndpointArguments>().Any())
         {
             processors.Insert(0, Create(PreProcessor, typeof(FastEndpointArguments)));
-            ((FastEndpointArguments)processors[processors.Add(Create(PreProcessor, typeof(FastEndpointArguments)))]!)._isLast = true;
+            var last = (FastEndpointArguments)Create(PreProcessor, typeof(FastEndpointArguments));
+            last._isLast = true;
+            processors.Add(last);
         }
 
-        var (stopsAtFailures, isLockOfRequest) = (fast.StopsAtFailures, endpoint.Metadata.GetMetadata<LockOfRequest>() is not null);
+        var stopsAtFailures = fast.StopsAtFailures;
+        var isLockOfRequest = endpoint.Metadata.GetMetadata<LockOfRequest>() is not null;
         return endpoint.With(context => RunAsync(context, run, new Progress(stopsAtFailures, isLockOfRequest)), new ShowsArguments());
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        var (context, request) = ((HttpContext)FastEndpoint.Get(args![0], "HttpContext")!, FastEndpoint.Get(args[0], "Request"));
+        var context = (HttpContext)FastEndpoint.Get(args![0], "HttpContext")!;
+        var request = FastEndpoint.Get(args[0], "Request");
         if (context.Features.Get<Progress>() is not { } progress)
             return Task.CompletedTask;
 
-        // FastEndpoints also calls its pre-processors for a request that it is about to refuse.
+        // FastEndpoints also calls the pre-processors for a request that it's about to reject.
         if (!_isLast)
-            progress.IsInvalid = FastEndpoint.Get(args[0], "ValidationFailures") is ICollection { Count: > 0 } && (request is null || progress.StopsAtFailures);
+        {
+            var hasFailures = FastEndpoint.Get(args[0], "ValidationFailures") is ICollection { Count: > 0 };
+            progress.IsInvalid = hasFailures && (request is null || progress.StopsAtFailures);
+        }
+
         var isAnswered = _isLast ? progress.IsInvalid || context.Response.HasStarted : progress is { IsInvalid: true, IsLockOfRequest: true };
         return isAnswered ? Task.CompletedTask : CheckAsync(context, progress, request);
     }
 
-    // Only an exception keeps later pre-processors from running. A post-processor may swallow it, so it does not carry the refusal.
+    // Only an exception prevents later pre-processors from running. A post-processor can swallow it, so the response is stored separately.
     private static async Task RunAsync(HttpContext context, RequestDelegate run, Progress progress)
     {
         context.Features.Set(progress);
@@ -61,7 +71,7 @@ internal class FastEndpointArguments : DispatchProxy
         }
         catch (OperationCanceledException) when (progress.Answer is not null)
         {
-            // The answer follows.
+            // The response is written below.
         }
         finally
         {
@@ -74,8 +84,13 @@ internal class FastEndpointArguments : DispatchProxy
 
     private async Task CheckAsync(HttpContext context, Progress progress, object? request)
     {
-        progress.StopIf(await LockedRequest.CheckAsync(context, new BoundArguments { Owner = request }).ConfigureAwait(false));
-        if (_isLast && !await HandlerStart.BeginAsync(context).ConfigureAwait(false))
+        var rejection = await LockedRequest.CheckAsync(context, new BoundArguments { Owner = request }).ConfigureAwait(false);
+        progress.StopIf(rejection);
+        if (!_isLast)
+            return;
+
+        var canStart = await HandlerStart.BeginAsync(context).ConfigureAwait(false);
+        if (!canStart)
             progress.StopIf(Results.Empty);
     }
 
@@ -89,7 +104,7 @@ internal class FastEndpointArguments : DispatchProxy
         {
             Answer = answer;
             if (answer is not null)
-                throw new OperationCanceledException("RedisLocking has refused the request before its handler.");
+                throw new OperationCanceledException("RedisLocking rejected the request before its handler ran.");
         }
     }
 }

@@ -1,11 +1,13 @@
 namespace RedisLocking;
 
-/// <summary>The lease of a request. <c>HttpContext.Features.Get&lt;ILockLeaseFeature&gt;()</c> returns it, or null if the endpoint has no lock.</summary>
+/// <summary>
+/// Provides the lease of the current request. <c>HttpContext.Features.Get&lt;ILockLeaseFeature&gt;()</c> returns null if the endpoint has no lock.
+/// </summary>
 public interface ILockLeaseFeature
 {
     /// <summary>
-    /// The lease. Null if the request runs without one: because its method takes no lock (<see cref="LockedAttribute.Methods"/>),
-    /// or because the store was down and the policy is <see cref="WhenUnavailable.Proceed"/>.
+    /// Gets the lease, or null if the request runs without one. That happens if its HTTP method isn't in <see cref="LockedAttribute.Methods"/>, if a
+    /// value of the lock name is missing, or if the lock store is unavailable and the policy is <see cref="WhenUnavailable.Proceed"/>.
     /// </summary>
     ILockLease? Lease { get; }
 }

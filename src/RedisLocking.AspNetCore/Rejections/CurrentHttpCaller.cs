@@ -5,6 +5,7 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
+/// <summary>Gives messages access to the HTTP request that sends them.</summary>
 internal sealed class CurrentHttpCaller(IHttpContextAccessor current, IOptions<LockingOptions> options) : HttpCaller
 {
     protected override bool HasHungUp => current.HttpContext?.HasClientHungUp() is true;

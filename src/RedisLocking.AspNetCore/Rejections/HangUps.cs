@@ -3,10 +3,12 @@ using Microsoft.AspNetCore.Http.Timeouts;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
+/// <summary>Distinguishes a client disconnect from a request timeout. Both cancel <see cref="HttpContext.RequestAborted"/>.</summary>
 internal static class HangUps
 {
-    /// <summary>A request timeout cancels the same token as a hang-up. Its middleware needs the exception, to answer 504.</summary>
+    /// <summary>Determines whether the client has disconnected. After a timeout, the exception must propagate so that the middleware returns 504.</summary>
     public static bool HasClientHungUp(this HttpContext context) => context.RequestAborted.IsCancellationRequested && !context.HasTimedOut();
 
-    public static bool HasTimedOut(this HttpContext context) => context.Features.Get<IHttpRequestTimeoutFeature>() is { RequestTimeoutToken.IsCancellationRequested: true };
+    public static bool HasTimedOut(this HttpContext context) =>
+        context.Features.Get<IHttpRequestTimeoutFeature>() is { RequestTimeoutToken.IsCancellationRequested: true };
 }

@@ -8,10 +8,10 @@ using RedisLocking.AspNetCore.Diagnostics;
 namespace RedisLocking.AspNetCore.Rejections;
 
 /// <summary>
-/// Answers the exceptions of locks from the whole application in the same way as the middleware: in <c>UseExceptionHandler</c>, on the
-/// developer's page, and around an application that has neither.
+/// Converts unhandled lock exceptions to the same responses that the locking middleware writes. It runs in <c>UseExceptionHandler</c>, in the
+/// developer exception page, and as the outermost middleware for an application that has neither.
 /// </summary>
-/// <remarks>It never catches further in, because a middleware that commits must see that the request has failed.</remarks>
+/// <remarks>Exceptions are never caught closer to the endpoint, because middleware that commits a transaction must see the failure.</remarks>
 internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<LockExceptionHandler> logger)
     : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
 {

@@ -6,22 +6,23 @@ using RedisLocking.AspNetCore.Rejections;
 
 namespace RedisLocking;
 
-/// <summary>For an application whose own middleware or filter answers all exceptions.</summary>
+/// <summary>Provides extension methods for applications that handle all exceptions in custom middleware or filters.</summary>
 public static class LockProblemExtensions
 {
     /// <summary>
-    /// Returns the status and the texts for an exception of a lock: 409 for a conflict, 503 for a lost lease or a store that does not answer,
-    /// and 400 for a value that cannot name a lock. Returns null for any other exception. It writes nothing.
+    /// Creates problem details for a lock exception, without writing to the response. The status is 409 for a conflict, 503 for a lost lease or an
+    /// unavailable lock store, and 400 for a value that can't be used in a lock name.
     /// </summary>
     /// <param name="exception">The exception that was caught.</param>
-    /// <param name="context">The request.</param>
-    /// <remarks>The problem contains neither the name of a lock nor a value of the request.</remarks>
+    /// <param name="context">The context of the request.</param>
+    /// <returns>The problem details, or null if the exception isn't a lock exception.</returns>
+    /// <remarks>The problem details never contain a lock name or a request value.</remarks>
     public static ProblemDetails? ToLockProblem(this Exception exception, HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(exception);
         ArgumentNullException.ThrowIfNull(context);
 
-        // The unit test of a middleware has a request without services.
+        // In a unit test of middleware, the context might have no services.
         var options = context.RequestServices?.GetService<IOptions<LockingOptions>>()?.Value ?? new LockingOptions();
         return Rejection.Of(exception, context, options) is { } rejection ? TypedResults.Problem(rejection.ToProblem()).ProblemDetails : null;
     }

@@ -6,14 +6,14 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>Answers refused requests. The middleware and the exception handler use the same texts.</summary>
+/// <summary>Writes the responses to rejected requests, for both the middleware and the exception handler.</summary>
 internal sealed class LockRejections(IOptions<LockingOptions> options)
 {
     private readonly LockingOptions _options = options.Value;
 
     /// <param name="context">The request.</param>
-    /// <param name="retryAfter">When to try again.</param>
-    /// <param name="showForm">Answers a browser in place of the error page.</param>
+    /// <param name="retryAfter">How long the client should wait before it retries.</param>
+    /// <param name="showForm">A callback that displays the form again instead of the error page, or null.</param>
     public Task ConflictAsync(HttpContext context, TimeSpan retryAfter, Func<LockRejectedContext, Task>? showForm = null) =>
         AnswerAsync(context, Rejection.Conflict(_options, retryAfter), showForm);
 
@@ -25,22 +25,25 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
     public Task KeyReusedAsync(HttpContext context) => AnswerAsync(context, new(
         LockRejectionReason.KeyReused, StatusCodes.Status422UnprocessableEntity,
         "The Idempotency-Key was used for another request",
-        "Send a new Idempotency-Key with each new request, and the same one only if you repeat a request."));
+        "Send a new Idempotency-Key with each new request. Reuse a key only to retry the same request."));
 
     public Task AnswerGoneAsync(HttpContext context) => AnswerAsync(context, new(
         LockRejectionReason.AnswerGone, StatusCodes.Status410Gone,
-        "The answer is no longer available", "The request with this Idempotency-Key was processed, but its answer was not kept. It is not processed again."));
+        "The response is no longer available",
+        "The request with this Idempotency-Key was processed, but its response was not stored. It will not be processed again."));
 
     public Task OutcomeUnknownAsync(HttpContext context) => AnswerAsync(context, new(
         LockRejectionReason.OutcomeUnknown, StatusCodes.Status410Gone, "The outcome is unknown",
-        "The request with this Idempotency-Key was begun, but has no answer. It is not processed again. "
+        "The request with this Idempotency-Key was started, but has no stored response. It will not be processed again. "
         + "Check whether it had an effect before you send it with a new key."));
 
     public Rejection? Find(Exception exception, HttpContext context) => Rejection.Of(exception, context, _options);
 
     public async Task AnswerAsync(HttpContext context, Rejection rejection, Func<LockRejectedContext, Task>? showForm = null)
     {
-        var (response, problem, reason) = (context.Response, rejection.ToProblem(), rejection.Reason);
+        var response = context.Response;
+        var problem = rejection.ToProblem();
+        var reason = rejection.Reason;
         response.StatusCode = rejection.StatusCode;
         if (rejection.RetryAfter is { } wait)
             response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
@@ -53,8 +56,10 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
                 return;
         }
 
-        var showsForm = showForm is not null && FormBody.IsForm(context.Request) && ProblemPage.IsFor(context.Request);
-        await (showsForm ? showForm!(refusal) : ProblemAnswer.WriteAsync(context, problem, GrpcStatus(reason))).ConfigureAwait(false);
+        if (showForm is not null && FormBody.IsForm(context.Request) && ProblemPage.IsFor(context.Request))
+            await showForm(refusal).ConfigureAwait(false);
+        else
+            await ProblemAnswer.WriteAsync(context, problem, GrpcStatus(reason)).ConfigureAwait(false);
     }
 
     private static GrpcStatusCode GrpcStatus(LockRejectionReason reason) => reason switch

@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>The answer to a request whose handler must not run. A filter returns it as its result.</summary>
-/// <param name="answer">Writes it. The second argument can show a form again, or is null.</param>
+/// <summary>The result for a request whose handler must not run. Filters return it to short-circuit the request.</summary>
+/// <param name="answer">Writes the response. Its second argument renders the page to display the form again, or is null.</param>
 internal sealed class Refusal(Func<HttpContext, RequestDelegate?, Task> answer) : IResult, IActionResult
 {
     public Task ExecuteAsync(HttpContext httpContext) => answer(httpContext, null);
@@ -12,6 +12,6 @@ internal sealed class Refusal(Func<HttpContext, RequestDelegate?, Task> answer) 
     public Task ExecuteResultAsync(ActionContext context) => answer(context.HttpContext, null);
 
     /// <param name="context">The request.</param>
-    /// <param name="page">Runs the page without its lock, if a conflict is to be shown in its form.</param>
+    /// <param name="page">Renders the page without its lock, if the conflict should be displayed in the form.</param>
     public Task ExecuteAsync(HttpContext context, RequestDelegate page) => answer(context, page);
 }

@@ -4,32 +4,32 @@ using RedisLocking.AspNetCore.Problems;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>What a refused client is told.</summary>
+/// <summary>Describes the response to a rejected request.</summary>
 internal sealed record Rejection(LockRejectionReason Reason, int StatusCode, string? Title, string Detail, TimeSpan? RetryAfter = null)
 {
-    /// <summary>When to try again, if no policy says it.</summary>
+    /// <summary>The <c>Retry-After</c> value that's used if no policy applies.</summary>
     public static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
 
     public static Rejection Conflict(LockingOptions options, TimeSpan retryAfter) => new(
         LockRejectionReason.Conflict, options.RejectionStatusCode,
-        "Another request is being processed", "A request that must not run beside this one is being processed. Try again in a moment.", retryAfter);
+        "Another request is being processed", "A conflicting request is being processed. Try again in a moment.", retryAfter);
 
     public static Rejection Unavailable(TimeSpan retryAfter) => new(
         LockRejectionReason.Unavailable, StatusCodes.Status503ServiceUnavailable,
-        "Locking is unavailable", "It is unknown whether this request may be processed now. Try again in a moment.", retryAfter);
+        "Locking is unavailable", "The request cannot be processed because its lock is unavailable. Try again in a moment.", retryAfter);
 
     public static Rejection Invalid(HttpContext context, UnusableRequest unusable, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
         new(reason, unusable.StatusCode, Title: null, ProblemPage.IsFor(context.Request) ? unusable.WhyForPeople : unusable.Why);
 
-    /// <summary>Returns null for an exception of the application, and for a mistake in its use of locks.</summary>
+    /// <summary>Creates the rejection for a lock exception. Returns null for other exceptions, including those that indicate incorrect use of locks.</summary>
     public static Rejection? Of(Exception exception, HttpContext context, LockingOptions options) => exception switch
     {
         LockConflictException conflict => Conflict(options, conflict.RetryAfter ?? UsualHint),
 
-        // A handler that finds its lease lost has stopped before the important write, so the client may try again.
+        // A handler that detects a lost lease stops before its protected write, so the client can retry.
         LockUnavailableException or LockLostException => Unavailable(UsualHint),
 
-        // From a message that an endpoint has sent. The text names the placeholder, and never contains the value.
+        // Thrown for a message that the endpoint sent. The exception message includes the placeholder, but never the value.
         LockTemplateValueException unusable => Invalid(context, UnusableRequest.Of(unusable)!),
         _ => null,
     };

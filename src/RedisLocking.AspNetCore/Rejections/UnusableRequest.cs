@@ -3,17 +3,17 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>Why a request cannot be served as it was sent.</summary>
-/// <param name="StatusCode">The status of the refusal.</param>
-/// <param name="Why">Names a placeholder or a rule, and never a value.</param>
-/// <param name="Placeholder">The placeholder that it names, if any.</param>
+/// <summary>Describes why a request is invalid.</summary>
+/// <param name="StatusCode">The status code of the response.</param>
+/// <param name="Why">The error message. It can include a placeholder or a rule, but never a request value.</param>
+/// <param name="Placeholder">The placeholder that the message refers to, if any.</param>
 internal sealed record UnusableRequest(int StatusCode, string Why, LockPlaceholder? Placeholder = null)
 {
-    /// <summary>The same for a person, who knows the name of a field but no template.</summary>
+    /// <summary>Gets the message for a browser user, which contains the field name instead of the placeholder.</summary>
     public string WhyForPeople =>
         Placeholder is { Text: var text, Path: var path } ? Why.Replace(text, $"'{path[(path.LastIndexOf('.') + 1)..]}'", StringComparison.Ordinal) : Why;
 
-    /// <summary>Returns null if the failure is not the fault of the request.</summary>
+    /// <summary>Creates the error for an exception, or returns null if the request didn't cause the exception.</summary>
     public static UnusableRequest? Of(Exception failure) => failure switch
     {
         LockTemplateValueException value => new(StatusCodes.Status400BadRequest, value.Message, value.Placeholder),

@@ -3,10 +3,10 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Requests;
 
-/// <summary>Aborts a request when its lease is lost. Dispose it to stop this.</summary>
+/// <summary>Aborts a request if its lease is lost before this object is disposed.</summary>
 /// <remarks>
-/// The server sets its own <see cref="HttpContext.RequestAborted"/> on the thread pool, where all threads may be blocked. The
-/// endpoint therefore gets a token that is linked to the lease.
+/// The server cancels <see cref="HttpContext.RequestAborted"/> on the thread pool, where all threads might be blocked. The endpoint therefore
+/// receives a cancellation token that's linked directly to the lease.
 /// </remarks>
 internal sealed class AbortOnLoss : IAsyncDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         _lease = lease;
         _ofServer = context.RequestAborted;
 
-        // The later of two callbacks runs first, and the token must not wait for the server.
+        // Callbacks run in reverse order of registration. Link the token last, so that it's canceled before the server is called.
         var lost = lease.LostWithReplacements();
         _abort = lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).BeginAbort(), this);
         _aborted = CancellationTokenSource.CreateLinkedTokenSource(lost, _ofServer);
@@ -32,17 +32,17 @@ internal sealed class AbortOnLoss : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // The server soon uses the context for another request, which must not be aborted.
+        // The server reuses the context, so a pending abort must complete before it can affect another request.
         await _abort.DisposeAsync().ConfigureAwait(false);
         await _aborting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _context.RequestAborted = _ofServer;
         _aborted.Dispose();
 
-        // The endpoint may have noticed the loss and ended before the request was aborted.
+        // The endpoint might have detected the loss and returned before the request was aborted.
         if (_lease.LostWithReplacements().IsCancellationRequested)
             _context.Abort();
     }
 
-    // The server logs an abort, and a slow logger must not occupy the threads that tell other requests of their loss.
+    // The server logs the abort, and a slow logger must not block the threads that notify other requests of lost leases.
     private void BeginAbort() => _aborting = Task.Run(_context.Abort, CancellationToken.None);
 }

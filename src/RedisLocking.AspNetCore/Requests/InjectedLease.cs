@@ -5,10 +5,10 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.AspNetCore.Requests;
 
 /// <summary>
-/// The request's lease for dependency injection. A container disposes the objects that it creates, and a handler may open
-/// its own scope. Disposing this object therefore does not release the lock.
+/// Wraps the lease of a request for dependency injection. Disposing it doesn't release the lock, because the container disposes the objects that it
+/// creates, and a handler can create a nested scope.
 /// </summary>
-/// <param name="current">Returns the lease. That of an endpoint can change between the creation of a controller and its action.</param>
+/// <param name="current">Returns the lease, which can change after a controller is created and before its action runs.</param>
 internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposable
 {
     public LockName Name => Current.Name;
@@ -25,15 +25,16 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
 
     private ILockLease Current => current() ?? throw NoLease();
 
-    /// <summary>Returns the value of a handler's parameter <c>ILockLease lease</c>.</summary>
+    /// <summary>Creates the object that's injected for an <see cref="ILockLease"/> parameter.</summary>
     /// <exception cref="InvalidOperationException">There is no lease to inject.</exception>
     public static ILockLease Of(IServiceProvider services)
     {
         var lease = services.GetRequiredService<ILockLeaseAccessor>().Lease;
         var request = LockedRequest.Of(services.GetService<IHttpContextAccessor>()?.HttpContext);
 
-        // The handler of a request without a value may be the one that validates it.
-        if (lease is null && request is not ({ NeedsBinder: true } or { Lock.Names.Rules.RefusesNothing: true }))
+        // Injection must succeed without a lease if the lock is acquired after model binding, or if the handler validates a missing value.
+        var allowsMissingLease = request is { NeedsBinder: true } or { Lock.Names.Rules.RefusesNothing: true };
+        if (lease is null && !allowsMissingLease)
             throw NoLease();
 
         Func<ILockLease?> current = request is not null && request.LeaseOfHandler == lease ? request.GetInjectedLease : () => lease;
@@ -56,9 +57,9 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
     }
 
     private static InvalidOperationException NoLease() => new(
-        $"An {nameof(ILockLease)} was injected, but the request holds no lock. Give the endpoint a lock ([Locked(\"order:{{id}}\")] or RequireLock). "
-        + $"If it may run without one, as with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)} or a method that takes no lock, "
-        + $"inject {nameof(ILockLeaseAccessor)}. Its {nameof(ILockLeaseAccessor.Lease)} may be null.");
+        $"An {nameof(ILockLease)} was injected, but the request holds no lock. Add [Locked(\"order:{{id}}\")] or RequireLock to the endpoint. "
+        + $"If the endpoint can run without a lock, for example with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)} or for some HTTP methods, "
+        + $"inject {nameof(ILockLeaseAccessor)} and check whether its {nameof(ILockLeaseAccessor.Lease)} is null.");
 
     private sealed class ReadWrite(Func<ILockLease?> current) : InjectedLease(current), IReadWriteLease
     {

@@ -12,8 +12,8 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.AspNetCore.Requests;
 
 /// <summary>
-/// The locks of one request. It takes those of the values that it has sent, so that middleware and binders run under them. Those are a guess.
-/// If the handler gets other values, the request also takes their locks before the handler runs.
+/// Tracks the locks of one request. The request first acquires the locks for its raw values, so that middleware and model binding run under them. If
+/// the handler receives different values, the request also acquires their locks before the handler runs.
 /// </summary>
 internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 {
@@ -26,20 +26,26 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     private long _grantedAt;
     private bool _isBound;
 
-    /// <exception cref="UnusableRequestException">The request names no lock, and no binder could change that.</exception>
-    /// <exception cref="LockTemplateValueException">The same, because of one value.</exception>
+    /// <exception cref="UnusableRequestException">The body is invalid, and model binding can't provide the lock name either.</exception>
+    /// <exception cref="LockTemplateValueException">A value is missing or invalid, and model binding can't provide it either.</exception>
     public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestLocker locker)
         : base(endpointLock.DisplayName, locker.Logger)
     {
-        (_context, _values, _locker, _wait) = (context, values, locker, endpointLock.Policy.Wait);
-        (Lock, Policy, IsFenced) = (endpointLock, endpointLock.Policy, endpointLock.IsFenced);
-        (Transactions, MayGetLease) = (locker.TransactionsOf(context), endpointLock.Names.IsChecked);
-        Names = endpointLock.Names.Guess(values); // Null until the binder has found the values that seemed missing or unusable.
+        _context = context;
+        _values = values;
+        _locker = locker;
+        _wait = endpointLock.Policy.Wait;
+        Lock = endpointLock;
+        Policy = endpointLock.Policy;
+        IsFenced = endpointLock.IsFenced;
+        Transactions = locker.TransactionsOf(context);
+        MayGetLease = endpointLock.Names.IsChecked;
+        Names = endpointLock.Names.Guess(values); // Null if model binding must first provide a value that is missing or invalid.
     }
 
     public EndpointLock Lock { get; }
 
-    /// <summary>Whether the request is refused unless the binder finds a value.</summary>
+    /// <summary>Whether the request is rejected unless model binding provides a value.</summary>
     public bool NeedsBinder => Names is null && MayGetLease;
 
     /// <summary>Whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
@@ -60,7 +66,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     public static LockedRequest? Of(HttpContext? context) => context?.Features.Get<ILockLeaseFeature>() as LockedRequest;
 
-    /// <summary>Call it between the binder and the handler. Returns null if the handler may run.</summary>
+    /// <summary>Checks the bound arguments before the handler runs, and acquires any missing lock. Returns null if the handler can run.</summary>
     public static ValueTask<Refusal?> CheckAsync(HttpContext context, BoundArguments arguments) =>
         Of(context) is { MayGetLease: true } request ? request.CheckAsync(arguments) : default;
 
@@ -89,7 +95,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         }
     }
 
-    /// <summary>Notes the result of an attempt to take locks. Returns null if the request may go on.</summary>
+    /// <summary>Applies the result of an acquire attempt. Returns the rejection, or null if the request can continue.</summary>
     public Refusal? Note(RequestAttempt attempt)
     {
         if (attempt.Lease is not { } lease)
@@ -103,10 +109,11 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         return null;
     }
 
-    /// <summary>Runs the endpoint. The end of its response waits for the release.</summary>
+    /// <summary>Runs the endpoint. The end of the response is deferred until the locks are released.</summary>
     public Task RunAsync(RequestDelegate next)
     {
-        (_grantedAt, _response) = (_locker.Time.GetTimestamp(), HeldResponse.HoldEndOf(_context, _locker.Time));
+        _grantedAt = _locker.Time.GetTimestamp();
+        _response = HeldResponse.HoldEndOf(_context, _locker.Time);
         _context.Features.Set<ILockLeaseFeature>(this);
         return RunAsync(() => next(_context));
     }
@@ -123,7 +130,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         else
             await release.ConfigureAwait(false);
 
-        _context.Features.Set<ILockLeaseFeature>(null); // An error page that runs the pipeline again holds no lock.
+        _context.Features.Set<ILockLeaseFeature>(null); // An error page that re-executes the pipeline doesn't hold the lock.
         await _response.LetGoAsync().ConfigureAwait(false);
     }
 
@@ -153,7 +160,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
             return null;
         }
 
-        // All requests wait for locks in the order of their names. One that waited against that order could deadlock.
+        // Requests wait for locks in name order. Waiting for a name that sorts before a held one could cause a deadlock.
         var isInOrder = missing.All(name => guessed.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
         var attempt = await _locker.AcquireAsync(_context, Lock, missing, isInOrder ? _wait : TimeSpan.Zero).ConfigureAwait(false);
         if (attempt.Lease is not { } lease)
@@ -163,7 +170,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         Note(attempt);
         await BeforeHandlerAsync(_context.RequestAborted).ConfigureAwait(false);
 
-        // The transaction of a fenced endpoint begins before the binder.
+        // The transaction of a fenced endpoint begins before model binding, so it must be fenced by the new lease too.
         if (IsFenced && TransactionOfFlow is { } transaction)
             await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
@@ -171,10 +178,11 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     private Refusal? Reject(UnusableRequest unusable) => Stop(_locker.Invalid(Lock, unusable));
 
-    // Without a refusal, the store is down and the policy is to proceed.
+    // Prevents further acquisitions. The rejection is null if the lock store is unavailable and the policy is to proceed.
     private Refusal? Stop(Refusal? refusal)
     {
-        (MayGetLease, IsRefused) = (false, refusal is not null);
+        MayGetLease = false;
+        IsRefused = refusal is not null;
         if (IsRefused)
             PendingAnswer.Of(_context)?.Discard();
         return refusal;

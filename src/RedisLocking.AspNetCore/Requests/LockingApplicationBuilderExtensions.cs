@@ -6,17 +6,17 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Adds the locks of endpoints to the pipeline.</summary>
+/// <summary>Provides extension methods that add the locking middleware to the request pipeline.</summary>
 public static class LockingApplicationBuilderExtensions
 {
     /// <summary>
-    /// Takes the locks of endpoints with <see cref="LockedAttribute"/>. Call it after routing, authentication and authorization,
-    /// and before the endpoints.
+    /// Adds middleware that acquires the locks of endpoints with <see cref="LockedAttribute"/>. Call it after routing, authentication, and
+    /// authorization, and before the endpoints run.
     /// </summary>
-    /// <param name="app">The pipeline.</param>
+    /// <param name="app">The application builder.</param>
     /// <remarks>
-    /// After <c>AddRedisLocks</c>, it is needed only if later middleware must run under the lock. After <c>AddLocking</c>, a locked
-    /// endpoint refuses to run without it.
+    /// With <c>AddRedisLocks</c>, this call is required only if later middleware must run under the lock. With <c>AddLocking</c>, requests to a
+    /// locked endpoint fail without it.
     /// </remarks>
     /// <exception cref="InvalidOperationException"><c>AddRedisLocks</c> was not called, or no <see cref="ILockProvider"/> is registered.</exception>
     public static IApplicationBuilder UseLocking(this IApplicationBuilder app)

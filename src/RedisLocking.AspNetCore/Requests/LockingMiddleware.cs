@@ -8,7 +8,7 @@ using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Requests;
 
-/// <summary>Takes the lock of a request to a locked endpoint, or answers the request itself.</summary>
+/// <summary>Runs a request to a locked endpoint under its locks, or writes the rejection if they can't be acquired.</summary>
 internal sealed class LockingMiddleware(
     RequestDelegate next,
     EndpointLocks locks,
@@ -19,7 +19,7 @@ internal sealed class LockingMiddleware(
 {
     private readonly int _maxBodyBytes = options.Value.MaxBodyBytes;
 
-    // A request that takes no lock costs two look-ups and no async frame.
+    // A request without a lock costs two lookups and no async state machine.
     public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
 
     public Task RunAsync(HttpContext context, Endpoint endpoint)
@@ -31,7 +31,10 @@ internal sealed class LockingMiddleware(
         return endpointLock.IsTakenBy(context.Request.Method) ? RunLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
     }
 
-    /// <summary>A request can be routed again, to an error page or by a rewrite. The lock of its first endpoint does not count for the second.</summary>
+    /// <summary>
+    /// Determines whether the middleware has already run for this lock. A request can be routed again, to an error page or by a rewrite, and the lock
+    /// of the first endpoint doesn't apply to the second.
+    /// </summary>
     public static bool HasRunFor(LockedAttribute locked, HttpContext context) => context.Features.Get<ILockLeaseFeature>() switch
     {
         LockedRequest request => ReferenceEquals(request.Lock.Locked, locked),

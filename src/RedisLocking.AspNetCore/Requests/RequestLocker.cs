@@ -8,7 +8,7 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 
-/// <summary>Takes and releases locks for a request, or gives the answer that refuses it. It counts and logs the results.</summary>
+/// <summary>Acquires and releases the locks of requests, creates their rejections, and records the metrics and logs.</summary>
 internal sealed class RequestLocker(
     LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, ILoggerFactory loggers,
     TimeProvider? time = null, IServiceProviderIsService? services = null)
@@ -16,23 +16,25 @@ internal sealed class RequestLocker(
     private static readonly Refusal HungUp =
         new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
 
-    // Asking the request's services would create a scope for an endpoint that needs none.
+    // Checked in advance, because accessing RequestServices would create a scope for an endpoint that doesn't need one.
     private readonly bool _keepsLocks = services?.IsService(typeof(ApplicationTransactions)) ?? true;
 
     public TimeProvider Time { get; } = time ?? TimeProvider.System;
 
-    /// <summary>For what happens after the grant. Filters of applications may name its category.</summary>
+    /// <summary>Gets the logger for events after the acquisition. Its category is stable, because applications can filter by it.</summary>
     public ILogger Logger { get; } = loggers.CreateLogger("RedisLocking.AspNetCore.Requests.LockedRun");
 
     public ApplicationTransactions? TransactionsOf(HttpContext context) => _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null;
 
     public async ValueTask<RequestAttempt> AcquireAsync(HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
     {
-        var (tags, policy) = (endpointLock.Tags, endpointLock.Policy);
+        var tags = endpointLock.Tags;
+        var policy = endpointLock.Policy;
         var askedAt = metrics.Now();
         try
         {
-            var lease = (await endpointLock.TryAcquireAsync(names, wait, context.RequestAborted).ConfigureAwait(false)).Lease;
+            var attempt = await endpointLock.TryAcquireAsync(names, wait, context.RequestAborted).ConfigureAwait(false);
+            var lease = attempt.Lease;
             metrics.Asked(tags, lease is null ? RequestResults.Conflict : RequestResults.Granted, askedAt);
             return lease is null ? new(Refusal: Conflict(endpointLock)) : new(lease, Waited: metrics.Since(askedAt));
         }
@@ -56,13 +58,13 @@ internal sealed class RequestLocker(
         }
     }
 
-    /// <summary>Releases the lease, or at least sends the release. If that fails, the result of the endpoint does not change.</summary>
+    /// <summary>Releases the lease, or only sends the release if it runs in the background. A failure is logged and doesn't affect the response.</summary>
     public async Task ReleaseAsync(ILockLease lease, RequestTags tags, long grantedAt)
     {
         if (lease is IBackgroundReleasable { ReleasesInBackground: true })
         {
             await lease.DisposeAsync().ConfigureAwait(false);
-            _ = ReleaseAndLogAsync(lease, tags); // Gets the answer to the release that was sent.
+            _ = ReleaseAndLogAsync(lease, tags); // Observes the result of the release that was just sent.
         }
         else
         {
@@ -79,12 +81,13 @@ internal sealed class RequestLocker(
         return new Refusal((context, _) => rejections.InvalidAsync(context, unusable));
     }
 
-    // The provider's operation deadline limits the time.
+    // The provider's operation deadline limits how long the release can take.
     private async Task ReleaseAndLogAsync(ILockLease lease, RequestTags tags)
     {
         try
         {
-            if (!await lease.ReleaseAsync().ConfigureAwait(false))
+            var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
+            if (!wasHeld)
                 Logger.Lost(tags.Route);
         }
         catch (Exception failure)
@@ -98,11 +101,12 @@ internal sealed class RequestLocker(
     private Refusal Conflict(EndpointLock endpointLock)
     {
         logger.Refused(endpointLock.Tags.Route);
-        var (retryAfter, showsForm) = (endpointLock.Policy.RetryAfter, endpointLock.Locked.ShowConflictInForm);
+        var retryAfter = endpointLock.Policy.RetryAfter;
+        var showsForm = endpointLock.Locked.ShowConflictInForm;
         return new Refusal((context, page) =>
             rejections.ConflictAsync(context, retryAfter, showsForm && page is not null ? refusal => RefusedForms.ShowAsync(refusal, page) : null));
     }
 }
 
-/// <summary>Has neither a lease nor a refusal if the policy is to proceed without the store.</summary>
+/// <summary>The result of an acquire attempt. It has neither a lease nor a rejection if the request proceeds because the store is unavailable.</summary>
 internal readonly record struct RequestAttempt(ILockLease? Lease = null, Refusal? Refusal = null, TimeSpan Waited = default);

@@ -12,31 +12,35 @@ using RedisLocking.AspNetCore.Frameworks;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
-/// Protects the actions and pages that <c>UseMvc</c> reaches. They have no endpoints, so each gets a stand-in, which its first resource filter runs.
+/// Protects the actions and pages that are routed by <c>UseMvc</c>. They have no endpoints, so each gets a substitute endpoint, which its first
+/// resource filter runs.
 /// </summary>
-/// <remarks>The stand-in does not become the endpoint of the request, because MVC would then ask endpoint routing for its links.</remarks>
+/// <remarks>The substitute isn't set as the endpoint of the request, because MVC would then use endpoint routing to generate links.</remarks>
 internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActionDescriptorProvider
 {
-    // The provider with the least order sees the actions last, and before any request does.
+    // OnProvidersExecuted is called in descending order, so this provider sees the final actions, before any request does.
     public int Order => int.MinValue;
 
-    // Endpoint routing forbids UseMvc.
+    // UseMvc can't be used if endpoint routing is enabled.
     private bool IsNeeded => !services.GetRequiredService<IOptions<MvcOptions>>().Value.EnableEndpointRouting;
 
-    /// <summary>The stand-ins of all actions, for the checks at the start.</summary>
+    /// <summary>Creates the substitute endpoints of all actions for the startup checks.</summary>
     public IEnumerable<Endpoint> Find() =>
         services.GetService<IActionDescriptorCollectionProvider>() is { } actions && IsNeeded ? actions.ActionDescriptors.Items.Select(StandIn) : [];
 
     public void OnProvidersExecuting(ActionDescriptorProviderContext context)
     {
-        // It adds no action.
+        // This provider doesn't add actions.
     }
 
     public void OnProvidersExecuted(ActionDescriptorProviderContext context)
     {
-        // UseLocking and UseIdempotency run before UseMvc has chosen an action, so the middleware is always supplied here.
+        if (!IsNeeded)
+            return;
+
+        // UseLocking and UseIdempotency run before UseMvc selects an action, so the middleware is always added here.
         var middleware = new MissingMiddleware(services, supplies: true);
-        foreach (var standIn in IsNeeded ? context.Results.Select(StandIn).Where(EndpointFinisher.NeedsMiddleware).Select(ActionArguments.Show) : [])
+        foreach (var standIn in context.Results.Select(StandIn).Where(EndpointFinisher.NeedsMiddleware).Select(ActionArguments.Show))
             standIn.AddFilter(new Filter(standIn, middleware), FilterScope.First);
     }
 
@@ -44,8 +48,11 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
 
     private static async Task RunActionAsync(HttpContext context)
     {
-        // MVC returns an exception as a value. Our middleware must see it, and throws it on unless it answers.
-        if (await context.Features.Get<ResourceExecutionDelegate>()!().ConfigureAwait(false) is { ExceptionHandled: false, Exception: { } failure } executed)
+        var next = context.Features.Get<ResourceExecutionDelegate>()!;
+        var executed = await next().ConfigureAwait(false);
+
+        // MVC returns an exception instead of throwing it. The middleware must see the exception, and rethrows it unless it writes a response.
+        if (executed is { ExceptionHandled: false, Exception: { } failure })
         {
             executed.ExceptionHandled = true;
             ExceptionDispatchInfo.Throw(failure);
@@ -54,7 +61,7 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
 
     private sealed class Filter(Endpoint standIn, MissingMiddleware middleware) : IAuthorizationFilter, IAsyncResourceFilter, IOrderedFilter
     {
-        // Created by the first request, because the start must not wait for the application's own Redis client.
+        // Created on the first request, because startup must not wait for an application-managed Redis client.
         private RequestDelegate? _guarded;
 
         public int Order => int.MinValue;
@@ -67,10 +74,12 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
                 return next();
 
             context.HttpContext.Features.Set(next);
-            return (_guarded ??= middleware.Guard(standIn).RequestDelegate!)(context.HttpContext);
+            _guarded ??= middleware.Guard(standIn).RequestDelegate!;
+            return _guarded(context.HttpContext);
         }
 
-        // MapControllers works without endpoint routing too. Its conventions decide then, unless UseMvc has overtaken the endpoint.
+        // MapControllers also works if endpoint routing is disabled. The mapped endpoint and its conventions then apply, unless UseMvc handles the
+        // request before that endpoint runs.
         private static bool HasRunAsEndpoint(HttpContext context, ActionDescriptor action) =>
             context.GetEndpoint()?.Metadata is { } metadata && metadata.GetMetadata<ActionDescriptor>() == action
             && metadata.GetMetadata<GuardedEndpoint>() == context.Features.Get<GuardedEndpoint>();

@@ -17,10 +17,10 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
     private readonly List<(IList<EndpointDataSource> Sources, int Index, EndpointDataSource Original)> _replaced = [];
     private readonly HashSet<Endpoint> _branchCopies = [];
 
-    /// <summary>The endpoints of all sources. Empty before <see cref="Build"/>.</summary>
+    /// <summary>Gets the endpoints of all sources. Empty until <see cref="Build"/> is called.</summary>
     public List<Endpoint> All { get; } = [];
 
-    /// <summary>The data sources of all route builders. Reading the composite itself would build the endpoints again.</summary>
+    /// <summary>Gets the data sources of all route builders. Reading the endpoints of the composite source would build them again.</summary>
     public List<EndpointDataSource> GetSources() => services.GetService<EndpointDataSource>() switch
     {
         CompositeEndpointDataSource composite => [.. composite.DataSources],
@@ -28,7 +28,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         null => [],
     };
 
-    /// <summary>Call it after all endpoints are mapped, and before the routing middleware is constructed.</summary>
+    /// <summary>Builds the endpoints. Call it after all endpoints are mapped, and before the routing middleware is constructed.</summary>
     public void Build(IApplicationBuilder app)
     {
         // Routing gets all change tokens before it reads any endpoint. The order matters, because MVC builds its endpoints in both calls
@@ -41,7 +41,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
             All.AddRange(PrebuiltEndpointDataSource.CanWrap(source) ? Prebuild(source, routedSources) : source.Endpoints);
     }
 
-    /// <summary>Call it after the routing middleware is constructed.</summary>
+    /// <summary>Restores the original data sources. Call it after the routing middleware is constructed.</summary>
     public void RestoreSources()
     {
         foreach (var (sources, index, original) in _replaced)

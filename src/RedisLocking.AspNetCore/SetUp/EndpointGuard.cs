@@ -6,15 +6,15 @@ using Microsoft.AspNetCore.Routing.Matching;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
-/// Prevents an endpoint from running without its middleware. Routing gets a replacement for each endpoint with an attribute, which
-/// first checks that the middleware has run. Routing does not call the guard for other routes.
+/// Prevents an endpoint from running without its middleware. During routing, each endpoint with an attribute is replaced by a copy that first checks
+/// whether the middleware has run. Routing doesn't call this policy for other routes.
 /// </summary>
 internal sealed class EndpointGuard(MissingMiddleware missing, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {
     private readonly ConditionalWeakTable<Endpoint, Endpoint> _guarded = [];
     private readonly ConditionalWeakTable<Endpoint, object?> _mapped = [];
 
-    // Runs after all others, so that dynamic endpoints are already replaced by real ones.
+    // Runs after all other policies, so that dynamic endpoints are already resolved.
     public override int Order => int.MaxValue;
 
     public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints)
@@ -46,6 +46,10 @@ internal sealed class EndpointGuard(MissingMiddleware missing, EndpointFinisher 
     private Endpoint Replace(Endpoint mapped)
     {
         var endpoint = finisher.AddAttributes(mapped);
-        return EndpointFinisher.NeedsMiddleware(endpoint) ? missing.Guard(finisher.ShowArguments(endpoint, _mapped.TryGetValue(mapped, out _))) : endpoint;
+        if (!EndpointFinisher.NeedsMiddleware(endpoint))
+            return endpoint;
+
+        var isOriginal = _mapped.TryGetValue(mapped, out _);
+        return missing.Guard(finisher.ShowArguments(endpoint, isOriginal));
     }
 }

@@ -7,7 +7,10 @@ using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Registers what refuses an endpoint whose attribute nothing reads. The providers call it by its name (<c>AttributeGuards</c>).</summary>
+/// <summary>
+/// Registers the services that prevent an endpoint from running if nothing enforces its attribute. <c>AttributeGuards</c> loads this type and its
+/// method by name.
+/// </summary>
 internal static class EndpointGuards
 {
     public static void Add(IServiceCollection services)

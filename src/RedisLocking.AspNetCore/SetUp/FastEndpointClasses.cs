@@ -7,8 +7,8 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
-/// Finds attributes that FastEndpoints drops: those of a class with <c>Configure()</c> never become metadata of its endpoint. The compiler
-/// cannot warn of that, because one line elsewhere can copy them.
+/// Finds attributes that FastEndpoints ignores. The attributes of a class with a <c>Configure()</c> method aren't added to the endpoint's metadata.
+/// An analyzer can't report that, because <c>WithLockAttributesOf</c> might add them elsewhere.
 /// </summary>
 internal static class FastEndpointClasses
 {
@@ -25,22 +25,27 @@ internal static class FastEndpointClasses
             yield return Dropped(type, AttributeWithoutReader.Fenced);
     }
 
-    /// <summary>Returns null unless the lock of the request class is lost, because the endpoint has another.</summary>
-    public static string? FindOverruled(Endpoint endpoint) =>
-        FastEndpoint.Of(endpoint) is { LockOfRequest: { } ofRequest } fast
-        && EffectiveLock.Of(endpoint.Metadata) is { } own && !own.Templates.SequenceEqual(ofRequest.Templates, StringComparer.Ordinal)
-            ? $"The endpoint {fast.Class?.FullName} has a lock of its own, so it does not take that of its request {fast.Request!.Name}. "
-                + "Name all locks in one [Locked]."
-            : null;
+    /// <summary>Returns an error message if the endpoint's lock overrides a different lock on its request class, otherwise null.</summary>
+    public static string? FindOverruled(Endpoint endpoint)
+    {
+        if (FastEndpoint.Of(endpoint) is not { LockOfRequest: { } requestLock } fastEndpoint || EffectiveLock.Of(endpoint.Metadata) is not { } endpointLock)
+            return null;
+        if (endpointLock.Templates.SequenceEqual(requestLock.Templates, StringComparer.Ordinal))
+            return null;
 
-    // The endpoint may have another attribute, such as that of its group.
+        return $"The endpoint {fastEndpoint.Class?.FullName} has a lock of its own, which overrides the lock of its request {fastEndpoint.Request!.Name}. "
+            + "Specify all locks in one [Locked] attribute.";
+    }
+
+    // Compare the attributes, because the endpoint might have a different one of the same type, for example from its group.
     private static bool IsDropped<TAttribute>(Type type, Endpoint endpoint, Func<TAttribute, TAttribute, bool> areSame)
         where TAttribute : Attribute =>
-        type.GetCustomAttribute<TAttribute>(inherit: true) is { } own && !endpoint.Metadata.GetOrderedMetadata<TAttribute>().Any(passed => areSame(own, passed));
+        type.GetCustomAttribute<TAttribute>(inherit: true) is { } declared
+        && !endpoint.Metadata.GetOrderedMetadata<TAttribute>().Any(applied => areSame(declared, applied));
 
     private static AttributeWithoutReader Dropped(Type type, string name) => new(
         AttributePlaces.Endpoints,
         name,
-        $"The endpoint {type.FullName} is [{name}], but FastEndpoints does not pass the attribute on. "
+        $"The endpoint {type.FullName} is [{name}], but FastEndpoints does not add the attribute to the endpoint's metadata. "
         + "Call app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType))).");
 }

@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Warns of attributes on Blazor pages whose clicks are no HTTP requests to their endpoint.</summary>
+/// <summary>Warns about attributes on interactive Blazor pages, whose events aren't HTTP requests to the page's endpoint.</summary>
 internal static class InteractivePages
 {
     public static void Check(IServiceProvider services, IEnumerable<Endpoint> guarded)
@@ -17,7 +17,7 @@ internal static class InteractivePages
         if (pages.Count == 0 || services.GetService<ILoggerFactory>()?.CreateLogger(typeof(InteractivePages).FullName!) is not { } logger)
             return;
 
-        // The render mode of the router or of a child is code in a .razor file, which no metadata shows.
+        // The render mode of the router or a child component is set in Razor markup, so it isn't visible in metadata.
         var hasRenderModes = services.GetServices<RenderModeEndpointProvider>().Any();
         foreach (var page in pages)
         {

@@ -3,12 +3,15 @@ using RedisLocking;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>For frameworks that have a class for each endpoint, and do not pass its attributes on to ASP.NET Core.</summary>
+/// <summary>Provides extension methods for frameworks that define each endpoint as a class, but don't add its attributes to the endpoint metadata.</summary>
 public static class LockAttributesEndpointConventionBuilderExtensions
 {
-    /// <summary>Gives the endpoint the <c>[Locked]</c>, <c>[Idempotent]</c>, <c>[Fenced]</c>, <c>[DisableLocking]</c> and <c>[DisableIdempotency]</c> of a class.</summary>
+    /// <summary>
+    /// Applies the <c>[Locked]</c>, <c>[Idempotent]</c>, <c>[Fenced]</c>, <c>[DisableLocking]</c>, and <c>[DisableIdempotency]</c> attributes of a
+    /// class to the endpoint.
+    /// </summary>
     /// <param name="builder">The endpoint or group.</param>
-    /// <param name="type">The class. Its own attributes win over those of its base classes.</param>
+    /// <param name="type">The class. Its attributes take precedence over the attributes of its base classes.</param>
     public static TBuilder WithLockAttributesOf<TBuilder>(this TBuilder builder, Type type)
         where TBuilder : IEndpointConventionBuilder
     {

@@ -5,23 +5,24 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Locks for endpoints and groups. The last lock applies, and an endpoint's own lock comes after that of its group.</summary>
+/// <summary>Provides extension methods that lock endpoints and groups. The last lock setting applies, so an endpoint overrides its group.</summary>
 public static class LockingEndpointConventionBuilderExtensions
 {
     /// <summary>
-    /// Runs the endpoint only while it holds the locks, like <c>[Locked("order:{id}")]</c>. By default, a request gets 409 if a lock is taken.
-    /// Needs <c>AddRedisLocks()</c>. Only the last lock setting of an endpoint applies, so name all its locks in one call.
+    /// Requires a request to acquire the specified locks before the endpoint runs, like <c>[Locked("order:{id}")]</c>. By default, the response is
+    /// 409 if another caller holds a lock. Requires <c>AddRedisLocks()</c>.
     /// </summary>
     /// <param name="builder">The endpoint or group.</param>
-    /// <param name="templates">One or more names, in the syntax of <see cref="LockTemplate"/>. If there are several, all are taken or none.</param>
+    /// <param name="templates">One or more lock names in <see cref="LockTemplate"/> syntax. Either all locks are acquired or none.</param>
+    /// <remarks>Only the last lock setting of an endpoint applies, so specify all its locks in one call.</remarks>
     public static TBuilder RequireLock<TBuilder>(this TBuilder builder, params string[] templates)
         where TBuilder : IEndpointConventionBuilder =>
         builder.RequireLock(new LockedAttribute(templates));
 
-    /// <summary>Runs the endpoint only while it holds the lock, with a policy of its own, such as a wait. Needs <c>AddRedisLocks()</c>.</summary>
+    /// <summary>Requires a request to acquire the specified lock with the specified policy before the endpoint runs. Requires <c>AddRedisLocks()</c>.</summary>
     /// <param name="builder">The endpoint or group.</param>
-    /// <param name="template">The name, in the syntax of <see cref="LockTemplate"/>.</param>
-    /// <param name="policy">How the lock is taken.</param>
+    /// <param name="template">The lock name in <see cref="LockTemplate"/> syntax.</param>
+    /// <param name="policy">The policy that controls how the lock is acquired, such as the wait time.</param>
     public static TBuilder RequireLock<TBuilder>(this TBuilder builder, string template, LockPolicy policy)
         where TBuilder : IEndpointConventionBuilder
     {
@@ -33,8 +34,8 @@ public static class LockingEndpointConventionBuilderExtensions
     }
 
     /// <summary>
-    /// Runs the endpoint only while it holds the locks of the attribute, with its settings, such as a named policy, a wait or a TTL. Needs
-    /// <c>AddRedisLocks()</c>.
+    /// Requires a request to acquire the locks of the specified attribute before the endpoint runs. The attribute's settings apply, such as a named
+    /// policy, a wait time, or a TTL. Requires <c>AddRedisLocks()</c>.
     /// </summary>
     public static TBuilder RequireLock<TBuilder>(this TBuilder builder, LockedAttribute locked)
         where TBuilder : IEndpointConventionBuilder
@@ -47,7 +48,7 @@ public static class LockingEndpointConventionBuilderExtensions
         return builder;
     }
 
-    /// <summary>The endpoint takes no lock, although its group does. Same as <see cref="DisableLockingAttribute"/>.</summary>
+    /// <summary>Disables locking for the endpoint, even if its group is locked. Equivalent to <see cref="DisableLockingAttribute"/>.</summary>
     public static TBuilder DisableLocking<TBuilder>(this TBuilder builder)
         where TBuilder : IEndpointConventionBuilder
     {

@@ -10,44 +10,56 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Decides what happens when a request reaches its endpoint, and the middleware for an attribute has not run.</summary>
+/// <summary>Wraps an endpoint so that it never runs without the middleware that its attributes require.</summary>
 /// <param name="services">The application's services.</param>
-/// <param name="supplies">True after <c>AddEndpointLocking</c>: the middleware runs directly around the endpoint. Otherwise the request is refused.</param>
+/// <param name="supplies">
+/// True if middleware that hasn't run yet is run directly around the endpoint, as with <c>AddEndpointLocking</c>. If false, such a request fails.
+/// </param>
 internal sealed class MissingMiddleware(IServiceProvider services, bool supplies)
 {
     private const string PlaceOfLocking =
-        "Call app.UseLocking() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, and before the endpoints run (app.UseEndpoints()).";
+        "Call app.UseLocking() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, "
+        + "and before the endpoints run (app.UseEndpoints()).";
 
     private const string PlaceOfIdempotency =
-        "Call app.UseIdempotency() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, and before app.UseLocking() and the endpoints.";
+        "Call app.UseIdempotency() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, "
+        + "and before app.UseLocking() and the endpoints.";
 
     public bool Supplies => supplies;
 
-    /// <summary>Returns a replacement that runs the endpoint only inside of its middleware.</summary>
+    /// <summary>Returns a copy of the endpoint that runs it only inside its middleware.</summary>
     public Endpoint Guard(Endpoint endpoint)
     {
         var mark = new GuardedEndpoint();
         var marked = endpoint.With(run: null, mark);
         var run = Around(marked, marked.RequestDelegate!);
-        return marked.With(marked.Metadata.GetMetadata<ActionDescriptor>() is null ? run : context =>
+        if (marked.Metadata.GetMetadata<ActionDescriptor>() is null)
+            return marked.With(run);
+
+        return marked.With(context =>
         {
-            context.Features.Set(mark); // For the filter that protects the same action under UseMvc.
+            context.Features.Set(mark); // Prevents the filter in ActionsWithoutEndpoints from guarding the same action again.
             return run(context);
         });
     }
 
-    /// <summary>Antiforgery reads a form before the supplied middleware can compare it with that of a repeated request.</summary>
+    /// <summary>
+    /// Buffers the form of an idempotent request. Antiforgery reads the form before the idempotency middleware, which must read it again to compare
+    /// it with a duplicate request.
+    /// </summary>
     public void KeepForm(Endpoint endpoint, HttpRequest request)
     {
-        if (endpoint.Metadata.GetMetadata<IdempotentAttribute>() is not null && FormBody.IsForm(request)
-            && services.GetService<IdempotentEndpoints>()?.Find(endpoint) is { } idempotent
-            && (idempotent.Key is not null || request.Headers.ContainsKey(KeyHeader.Name)))
-        {
+        if (endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null || !FormBody.IsForm(request))
+            return;
+        if (services.GetService<IdempotentEndpoints>()?.Find(endpoint) is not { } idempotent)
+            return;
+
+        var mayHaveKey = idempotent.Key is not null || request.Headers.ContainsKey(KeyHeader.Name);
+        if (mayHaveKey)
             request.EnableBuffering();
-        }
     }
 
-    /// <summary>The attributes of the endpoint whose services are missing too.</summary>
+    /// <summary>Finds the attributes of the endpoint whose required services aren't registered.</summary>
     public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
     {
         if (EffectiveLock.Of(endpoint.Metadata) is not null && services.GetService<RequestLocker>() is null)
@@ -58,7 +70,7 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
             yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
     }
 
-    // Idempotency is outside of the lock, so that a repeated request takes no other lock. The transaction is inside of both.
+    // Idempotency runs outside the lock, so that a replayed request doesn't acquire it. The transaction runs inside both.
     private RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
     {
         if (FindUnregistered(endpoint).Select(unread => unread.FindRefusal(services)).OfType<string>().FirstOrDefault() is { } refusal)
@@ -77,7 +89,7 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
 
     private RequestDelegate WithLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)
     {
-        var otherwise = Refuse(endpoint, $"[Locked], but the middleware that takes locks did not run for it. {PlaceOfLocking}");
+        var otherwise = Refuse(endpoint, $"[Locked], but the locking middleware did not run for it. {PlaceOfLocking}");
         if (supplies)
         {
             var middleware = ActivatorUtilities.CreateInstance<LockingMiddleware>(services, run);
@@ -106,5 +118,6 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
         };
     }
 
-    private static RequestDelegate Refuse(Endpoint endpoint, string mistake) => _ => throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' is {mistake}");
+    private static RequestDelegate Refuse(Endpoint endpoint, string mistake) =>
+        _ => throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' is {mistake}");
 }

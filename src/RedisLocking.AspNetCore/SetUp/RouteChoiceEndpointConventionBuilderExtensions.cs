@@ -7,22 +7,27 @@ using RedisLocking.AspNetCore.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>For endpoints and pages that other code maps together, such as those of ASP.NET Core Identity.</summary>
+/// <summary>
+/// Provides extension methods that select individual routes from endpoints that are mapped together, such as the ASP.NET Core Identity endpoints.
+/// </summary>
 public static class RouteChoiceEndpointConventionBuilderExtensions
 {
-    /// <summary>Returns a builder for only these routes: <c>app.MapIdentityApi&lt;User&gt;().ForRoute("/register").RequireLock(…)</c>.</summary>
-    /// <param name="builder">What <c>MapIdentityApi</c>, <c>MapRazorPages</c>, <c>MapControllers</c> or a similar call has returned.</param>
-    /// <param name="routes">Whole routes, with the prefixes of their groups. Case, constraints and optional parameters do not count.</param>
-    /// <remarks>The start fails if a route matches no endpoint, or if a chosen page or action has another route that is not chosen.</remarks>
-    /// <exception cref="ArgumentException">There is no route.</exception>
+    /// <summary>
+    /// Returns a builder whose conventions apply only to the specified routes:
+    /// <c>app.MapIdentityApi&lt;User&gt;().ForRoute("/register").RequireLock(…)</c>.
+    /// </summary>
+    /// <param name="builder">The result of <c>MapIdentityApi</c>, <c>MapRazorPages</c>, <c>MapControllers</c>, or a similar call.</param>
+    /// <param name="routes">The full routes, including their group prefixes. Case, constraints, and optional parameters are ignored.</param>
+    /// <remarks>The application fails to start if a route matches no endpoint, or if a selected page or action has another route that isn't selected.</remarks>
+    /// <exception cref="ArgumentException"><paramref name="routes"/> is empty.</exception>
     public static IEndpointConventionBuilder ForRoute(this IEndpointConventionBuilder builder, [StringSyntax("Route")] params string[] routes)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(routes);
         if (routes.Length == 0)
-            throw new ArgumentException("ForRoute needs a route, such as \"/register\".", nameof(routes));
+            throw new ArgumentException("ForRoute requires at least one route, such as \"/register\".", nameof(routes));
 
-        // In a chain of calls, each chooses among all endpoints.
+        // In a chain of ForRoute calls, each call selects from all endpoints of the original builder.
         var all = (builder as ChosenRoutes)?.All ?? builder;
         var chosen = new ChosenRoutes(all, routes.Select(static route => RoutePatternFactory.Parse(route)));
         all.WithMetadata(chosen);

@@ -12,10 +12,10 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Checks the finished application. It runs when all endpoints are mapped, before the server listens.</summary>
+/// <summary>Runs the startup checks after all endpoints are mapped and before the server starts listening.</summary>
 /// <remarks>
-/// Programs that earlier releases let start must still start. So without <c>AddRedisLocks</c>, a mistake that those did not look for is an
-/// error in the log.
+/// An application that starts with a released version must still start. Without <c>AddRedisLocks</c>, the checks that those versions didn't have
+/// therefore log an error instead of throwing.
 /// </remarks>
 internal sealed class SetUpCheck(
     IServiceProvider services,
@@ -67,7 +67,10 @@ internal sealed class SetUpCheck(
         foreach (var endpoint in completed.Concat(new ActionsWithoutEndpoints(services).Find()))
         {
             var shown = EndpointFinisher.NeedsMiddleware(endpoint) ? finisher.ShowArguments(endpoint) : endpoint;
-            if ((asMapped.Contains(endpoint) || IsRight(shown)) && EndpointFinisher.NeedsMiddleware(shown))
+
+            // The mapped endpoints were validated above.
+            var isValid = asMapped.Contains(endpoint) || IsRight(shown);
+            if (isValid && EndpointFinisher.NeedsMiddleware(shown))
                 finished.Add(shown);
         }
 
@@ -101,19 +104,21 @@ internal sealed class SetUpCheck(
         }
     }
 
-    /// <param name="endpoints">The endpoints.</param>
-    /// <param name="checksSettings">False if they are checked only when <c>UseLocking</c> or <c>UseIdempotency</c> is called.</param>
+    /// <param name="endpoints">The endpoints to validate.</param>
+    /// <param name="checksSettings">False to skip the lock and idempotency settings, which are then validated only if their middleware is added.</param>
     private void ThrowIfWrong(List<Endpoint> endpoints, bool checksSettings)
     {
-        AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
+        var unregistered = endpoints.SelectMany(missing.FindUnregistered);
+        var ignored = endpoints.SelectMany(FastEndpointClasses.FindUnread);
+        AttributeWithoutReader.Refuse(services, unregistered.Concat(ignored));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
-            // A provider that waits for the application's own client is registered, and has a store for answers.
+            // Skipped for a provider that waits for an application-managed client. That provider is registered and has an idempotency store.
             ProviderCreation.IfReady(services, () => MissingProvider.Require(services));
             locks.ThrowIfWrong(endpoints);
             services.GetService<IdempotentEndpoints>()?.Check(endpoints);
 
-            // A quorum has no store for answers, and needs none for [Locked].
+            // A quorum provider has no idempotency store, and [Locked] alone doesn't require one.
             if (endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null) is { } idempotent)
             {
                 ProviderCreation.IfReady(services, () => _ = services.GetService<IAnswerStore>() ?? throw new InvalidOperationException(

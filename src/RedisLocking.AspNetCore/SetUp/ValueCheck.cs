@@ -11,14 +11,15 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Reports at the start the placeholders of locks and keys whose values the handler may not get.</summary>
-/// <remarks>One line names many endpoints, because a locked group may have hundreds.</remarks>
+/// <summary>Logs at startup which placeholders of locks and idempotency keys might not match the value that the handler receives.</summary>
+/// <remarks>Each log entry lists multiple endpoints, because a locked group can have hundreds.</remarks>
 internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> logger, IdempotentEndpoints? keys = null)
 {
     public void Run(IEnumerable<Endpoint> finished)
     {
-        // The target of a fallback is a second endpoint of its action.
         var templates = finished.SelectMany(TemplatesOf).ToList();
+
+        // Skip the target of a fallback, which is a second endpoint for the same action.
         var values = (from template in templates
                       where template.Endpoint is RouteEndpoint || template.Endpoint.Metadata.GetMetadata<ActionsWithoutEndpoints>() is not null
                       from value in template.Reader.Values
@@ -27,7 +28,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         if (values.FindAll(static one => one.Value.IsNotInModel) is [_, ..] unknown)
             logger.NotInModel(Describe(unknown));
 
-        // A client repeats its key as it has spelled it, and no binder reads a claim or a cookie.
+        // Model binding doesn't matter for a key, which a client resends unchanged, or for a claim, cookie, or computed value.
         var unseen = values.Where(static one => one is { IsKey: false, Value: { IsChecked: false, IsNotInModel: false } }
             && !HttpCaller.Fills(one.Value.Placeholder));
         foreach (var alike in unseen.GroupBy(static one => (one.Value.HasUnknownType, Advice: AdviceFor(one.Endpoint))))
@@ -51,7 +52,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     private static string Describe(IEnumerable<(Endpoint Endpoint, bool IsKey, RequestValue Value)> values) =>
         string.Join(", ", values.Select(static one => $"{one.Value.Placeholder} of {EndpointNames.GetRoute(one.Endpoint)}").Distinct(StringComparer.Ordinal));
 
-    // An action that names no HTTP method serves them all. No model has the hidden field of a key.
+    // An action without an HTTP method attribute serves all methods. A key is often a hidden field that no model has, so any parameter suffices.
     private static bool TakesBody(Template template) => template.Endpoint.Metadata switch
     {
         var all when all.GetMetadata<CompiledPageActionDescriptor>() is { } page =>
@@ -64,19 +65,30 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
 
     private static bool IsHandlerInput(RequestValue value) => value.IsChecked && !HttpCaller.Fills(value.Placeholder);
 
-    private static string AdviceFor(Endpoint endpoint) =>
-        endpoint.IsBlazorPage() ? "Take the lock in the handler of the Blazor page, or lock a message"
-        : endpoint.IsHubOrGrpc() ? "Take the lock in the method, or lock a message that it sends"
-        : endpoint.Metadata.GetMetadata<ShowsArguments>() is null && FastEndpoint.Of(endpoint) is not null ? "Lock a command that the handler sends"
-        : FastEndpoint.Of(endpoint) is not null ? "Give the request class a property for the value, or lock a command that the handler sends"
-        : "Let the handler take the value as a parameter or in a model, with a type that has its own ToString. Or lock a message that it sends";
+    private static string AdviceFor(Endpoint endpoint)
+    {
+        if (endpoint.IsBlazorPage())
+            return "Acquire the lock in the handler of the Blazor page, or lock a message that it sends";
+        if (endpoint.IsHubOrGrpc())
+            return "Acquire the lock in the method, or lock a message that it sends";
+        if (FastEndpoint.Of(endpoint) is null)
+            return "Add the value to the handler's parameters or model, with a type that overrides ToString, or lock a message that the handler sends";
+
+        return endpoint.Metadata.GetMetadata<ShowsArguments>() is null
+            ? "Lock a command that the handler sends"
+            : "Add a property for the value to the request class, or lock a command that the handler sends";
+    }
 
     private List<Template> TemplatesOf(Endpoint endpoint)
     {
         try
         {
-            return [.. new[] { locks.Find(endpoint)?.Names, keys?.Find(endpoint)?.Key?.Reader }
-                .Select((reader, index) => reader is null ? null : new Template(endpoint, reader, IsKey: index == 1)).OfType<Template>()];
+            List<Template> templates = [];
+            if (locks.Find(endpoint)?.Names is { } lockReader)
+                templates.Add(new Template(endpoint, lockReader, IsKey: false));
+            if (keys?.Find(endpoint)?.Key?.Reader is { } keyReader)
+                templates.Add(new Template(endpoint, keyReader, IsKey: true));
+            return templates;
         }
         catch (InvalidOperationException)
         {
