@@ -4,7 +4,7 @@ using RedisLocking.Matrix.Tests.Oracle;
 
 namespace RedisLocking.Matrix.Tests;
 
-/// <summary>Plays the matrix once for all tests. <c>MATRIX_SEED</c> is the first seed, and <c>MATRIX_SEEDS</c> is the number of seeds.</summary>
+/// <summary>Runs the matrix once for all tests. <c>MATRIX_SEED</c> is the first seed, and <c>MATRIX_SEEDS</c> is the number of seeds.</summary>
 public sealed class MatrixRun : IAsyncLifetime
 {
     private readonly int _firstSeed = Setting("MATRIX_SEED");
@@ -26,7 +26,7 @@ public sealed class MatrixRun : IAsyncLifetime
             _applications += plans.Count;
             _endpoints += plans.Sum(plan => plan.Endpoints.Count);
 
-            // The applications of one hosting run in turn, because those of FastEndpoints share statics.
+            // Applications with the same hosting model run sequentially, because FastEndpoints applications share static state.
             await Parallel.ForEachAsync(plans.GroupBy(plan => plan.Application.Hosting).Reverse(), async (hosting, _) =>
             {
                 foreach (var plan in hosting)

@@ -3,7 +3,9 @@ using RedisLocking.Matrix.Tests.Oracle;
 
 namespace RedisLocking.Matrix.Tests;
 
-/// <summary>Compares generated applications with themselves, with and without RedisLocking. <see cref="Allowances"/> lists the exceptions.</summary>
+/// <summary>
+/// Runs each generated application with and without RedisLocking, and compares the results. <see cref="Allowances"/> lists the permitted differences.
+/// </summary>
 [Tier.Unit]
 public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClassFixture<MatrixRun>
 {

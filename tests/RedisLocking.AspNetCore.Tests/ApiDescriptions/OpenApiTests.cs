@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.ApiDescriptions;
 
-/// <summary>The document that Microsoft.AspNetCore.OpenApi makes.</summary>
+/// <summary>Tests the document that Microsoft.AspNetCore.OpenApi generates for locked and idempotent endpoints.</summary>
 [Tier.Unit]
 public sealed class OpenApiTests
 {
@@ -46,7 +46,8 @@ public sealed class OpenApiTests
     {
         var header = (await OperationAsync("/idempotent", "post")).GetProperty("parameters").EnumerateArray().ShouldHaveSingleItem();
 
-        (header.GetProperty("name").GetString(), header.GetProperty("in").GetString(), header.GetProperty("required").GetBoolean()).ShouldBe(("Idempotency-Key", "header", true));
+        (header.GetProperty("name").GetString(), header.GetProperty("in").GetString(), header.GetProperty("required").GetBoolean())
+            .ShouldBe(("Idempotency-Key", "header", true));
     }
 
     private static async Task<JsonElement> ResponsesAsync(string path, string method) => (await OperationAsync(path, method)).GetProperty("responses");

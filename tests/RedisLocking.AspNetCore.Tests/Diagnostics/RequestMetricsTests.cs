@@ -31,7 +31,10 @@ public sealed class RequestMetricsTests
 
         string[] results = ["executed", "replayed", "reused", "invalid", "unavailable"];
         measured.TagsInOrder("redislocking.idempotent.requests").ShouldBe(
-            [.. results.Select(result => $"http.route=/orders redislocking.policy=default redislocking.result={result}"), "http.route=/open redislocking.policy=own redislocking.result=proceeded"]);
+            [
+                .. results.Select(result => $"http.route=/orders redislocking.policy=default redislocking.result={result}"),
+                "http.route=/open redislocking.policy=own redislocking.result=proceeded",
+            ]);
     }
 
     [Fact]
@@ -86,7 +89,7 @@ public sealed class RequestMetricsTests
 
         await hangUp.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => answer);
-        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Debug).Any(), "the server noticed");
+        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Debug).Any(), "the cancellation was logged");
 
         measured.TagsInOrder("redislocking.requests").ShouldBe(["http.route=/ redislocking.policy=own redislocking.result=cancelled"]);
     }
@@ -96,7 +99,8 @@ public sealed class RequestMetricsTests
     {
         var time = new ManualTime();
         await using var app = await TestApp.StartAsync(
-            app => app.MapGet("/", () => time.Advance(TimeSpan.FromSeconds(3))).RequireLock("a"), services: services => services.AddSingleton<TimeProvider>(time));
+            app => app.MapGet("/", () => time.Advance(TimeSpan.FromSeconds(3))).RequireLock("a"),
+            services: services => services.AddSingleton<TimeProvider>(time));
         using var measured = Measure(app.Services);
 
         await app.Http.GetAsync("");

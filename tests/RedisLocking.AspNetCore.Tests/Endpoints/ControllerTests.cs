@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-#pragma warning disable CA1822 // An action is an instance method.
+#pragma warning disable CA1822 // Actions must be instance methods.
 
 [Tier.Unit]
 public sealed class ControllerTests

@@ -14,13 +14,15 @@ public sealed class DeadlockTests
     public async Task Of_two_requests_that_want_the_lock_of_the_other_one_succeeds()
     {
         TaskCompletionSource[] entered = [new(), new()];
-        await using var app = await TestApp.StartAsync(app => app.MapPost("/transfers/{from}", [Locked("account:{from}")] async (int from, ILockProvider locks) =>
-        {
-            entered[from].SetResult();
-            await entered[1 - from].Task;
-            await using var to = await locks.Mutex($"account:{1 - from}").TryAcquireAsync(Timeout.InfiniteTimeSpan);
-            return to is null ? Results.Conflict() : Results.Ok();
-        }), services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider(new() { Deadlocks = { QuickVictim = true } })));
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/transfers/{from}", [Locked("account:{from}")] async (int from, ILockProvider locks) =>
+            {
+                entered[from].SetResult();
+                await entered[1 - from].Task;
+                await using var to = await locks.Mutex($"account:{1 - from}").TryAcquireAsync(Timeout.InfiniteTimeSpan);
+                return to is null ? Results.Conflict() : Results.Ok();
+            }),
+            services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider(new() { Deadlocks = { QuickVictim = true } })));
 
         var answers = await Task.WhenAll(app.Http.PostAsync("transfers/0", null), app.Http.PostAsync("transfers/1", null)).WithPatience();
 

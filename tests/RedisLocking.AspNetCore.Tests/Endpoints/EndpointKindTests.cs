@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>Locks on endpoints that are more than a handler for one request.</summary>
+/// <summary>Tests locks with streaming, output caching, endpoint filters, fallbacks, health checks, and hosted services.</summary>
 [Tier.Unit]
 public sealed class EndpointKindTests
 {
@@ -100,7 +100,8 @@ public sealed class EndpointKindTests
     public async Task A_hosted_service_takes_the_lock_of_an_endpoint_by_the_same_provider()
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapPost("/import", () => "").RequireLock("import"), services: services => services.AddSingleton<Importer>().AddHostedService(provider => provider.GetRequiredService<Importer>()));
+            app => app.MapPost("/import", () => "").RequireLock("import"),
+            services: services => services.AddSingleton<Importer>().AddHostedService(provider => provider.GetRequiredService<Importer>()));
         var importer = app.Services.GetRequiredService<Importer>();
         await importer.Holds.WithPatience();
 

@@ -30,7 +30,8 @@ public sealed class ForRouteTests
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app => MapAccount(app).ForRoute("/login").RequireLock("a")));
 
         failure.Message.ShouldBe(
-            "ForRoute(\"/login\") matches no endpoint. Write the whole route, with the prefix of its group. Its builder has: /account/login, /account/register/{plan}.");
+            "ForRoute(\"/login\") matches no endpoint. Specify the full route, including the group prefix. "
+            + "Its builder has: /account/login, /account/register/{plan}.");
     }
 
     [Fact]
@@ -47,7 +48,8 @@ public sealed class ForRouteTests
     public async Task A_conventional_route_is_named_by_its_action_and_shows_its_form_without_the_lock()
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}"), services: services => OneController.Add<MemberController>(services));
+            app => app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}"),
+            services: services => OneController.Add<MemberController>(services));
         await using var held = await app.Locks.Mutex("ann").AcquireAsync(TimeSpan.Zero);
 
         (await app.Http.GetStringAsync("member/register")).ShouldBe("form");

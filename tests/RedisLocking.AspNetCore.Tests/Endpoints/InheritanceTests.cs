@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>The attributes of a class or a method win over those that it inherits.</summary>
+/// <summary>Verifies that the attributes on a class or a method take precedence over inherited attributes.</summary>
 [Tier.Unit]
 public sealed class InheritanceTests
 {

@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>Endpoints that read, that write, and of which a few may run at a time.</summary>
+/// <summary>Tests endpoints that use read locks, write locks, and semaphores.</summary>
 [Tier.Unit]
 public sealed class LockModeTests
 {

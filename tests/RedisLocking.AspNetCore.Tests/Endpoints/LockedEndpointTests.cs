@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>Who says that an endpoint is locked, and who has the last word.</summary>
+/// <summary>Tests how locks are applied to endpoints, and which setting takes precedence.</summary>
 [Tier.Unit]
 public sealed class LockedEndpointTests
 {
@@ -52,7 +52,8 @@ public sealed class LockedEndpointTests
             app.MapGroup("/free").DisableLocking().MapGet("/locked", [Locked("inside")] () => "");
         });
 
-        foreach (var path in new[] { "group/plain", "group/free", "group/attribute-free", "group/own", "group/own-then-free", "group/free-then-own", "free/locked" })
+        string[] paths = ["group/plain", "group/free", "group/attribute-free", "group/own", "group/own-then-free", "group/free-then-own", "free/locked"];
+        foreach (var path in paths)
             (await app.Http.GetAsync(path)).StatusCode.ShouldBe(HttpStatusCode.OK, path);
 
         app.Locks.Granted.ShouldBe(["group", "own", "last", "inside"]);
@@ -123,7 +124,8 @@ public sealed class LockedEndpointTests
     [InlineData(500)]
     public async Task A_double_click_is_refused_within_the_MinHold_whatever_the_first_answer_was(int status)
     {
-        await using var app = await TestApp.StartAsync(app => app.MapPost("/", [Locked("a", MinHoldMilliseconds = 3_600_000)] () => Results.StatusCode(status)));
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", [Locked("a", MinHoldMilliseconds = 3_600_000)] () => Results.StatusCode(status)));
 
         ((int)(await app.Http.PostAsync("", null)).StatusCode).ShouldBe(status);
 

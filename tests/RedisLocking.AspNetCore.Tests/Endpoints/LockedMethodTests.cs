@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>Which methods take the lock of an endpoint or a group.</summary>
+/// <summary>Tests which HTTP methods acquire the lock of an endpoint or a group.</summary>
 [Tier.Unit]
 public sealed class LockedMethodTests
 {
@@ -27,7 +27,8 @@ public sealed class LockedMethodTests
     [Fact]
     public async Task A_method_of_one_s_own_takes_the_lock_where_the_endpoint_serves_it()
     {
-        await using var app = await TestApp.StartAsync(app => app.MapMethods("/", ["PURGE", "GET"], () => "").RequireLock(new LockedAttribute("cache") { Methods = ["PURGE"] }));
+        await using var app = await TestApp.StartAsync(
+            app => app.MapMethods("/", ["PURGE", "GET"], () => "").RequireLock(new LockedAttribute("cache") { Methods = ["PURGE"] }));
         await using var held = await app.Locks.Mutex("cache").AcquireAsync(TimeSpan.Zero);
 
         using var got = await app.Http.GetAsync("");

@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>A locked endpoint never runs without its lock because somebody forgot a line.</summary>
+/// <summary>Verifies that a locked endpoint never runs without its lock if a setup call is missing.</summary>
 [Tier.Unit]
 public sealed class MissingMiddlewareTests
 {
@@ -20,7 +20,7 @@ public sealed class MissingMiddlewareTests
 
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => app.Http.GetAsync(path));
 
-        failure.Message.ShouldContain("is [Locked], but the middleware that takes locks did not run for it");
+        failure.Message.ShouldContain("is [Locked], but the locking middleware did not run for it");
         failure.Message.ShouldContain("Call app.UseLocking() after app.UseRouting()");
     }
 
@@ -63,7 +63,8 @@ public sealed class MissingMiddlewareTests
         (await app.Http.GetStringAsync("orders/7")).ShouldBe("/orders/{id} pay HTTP: GET /orders/{id} => Describe");
 
         static string Describe(RouteEndpoint endpoint) =>
-            $"{endpoint.RoutePattern.RawText} {endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()!.EndpointName} {endpoint.DisplayName} => {nameof(Describe)}";
+            $"{endpoint.RoutePattern.RawText} {endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()!.EndpointName} "
+            + $"{endpoint.DisplayName} => {nameof(Describe)}";
     }
 
     [Fact]

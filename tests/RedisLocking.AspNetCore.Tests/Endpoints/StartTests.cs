@@ -11,9 +11,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-#pragma warning disable CA1822 // An action is an instance method.
+#pragma warning disable CA1822 // Actions must be instance methods.
 
-/// <summary>Mistakes are found at the start, and said with the name of the endpoint.</summary>
+/// <summary>Verifies that configuration errors are reported at startup, with the name of the endpoint.</summary>
 [Tier.Unit]
 public sealed class StartTests
 {
@@ -32,7 +32,7 @@ public sealed class StartTests
         var failure = await Should.ThrowAsync<InvalidOperationException>(
             () => TestApp.StartAsync(app => app.MapPost("/orders/{id}", () => "").WithDisplayName("Pay an order").RequireLock(template)));
 
-        failure.Message.ShouldStartWith("The endpoint 'Pay an order' cannot take its lock. ");
+        failure.Message.ShouldStartWith("The endpoint 'Pay an order' has an invalid lock. ");
         failure.Message.ShouldContain(mistake);
     }
 
@@ -54,7 +54,8 @@ public sealed class StartTests
     {
         (await StartFailureAsync(new LockedAttribute("a") { Permits = -1 })).ShouldContain("Permits of [Locked] must be 1 to 1,000,000");
         (await StartFailureAsync(new LockedAttribute("a") { Permits = 1_000_001 })).ShouldContain("it is 1000001");
-        (await StartFailureAsync(new LockedAttribute("a") { Mode = LockMode.Write, Permits = 5 })).ShouldContain("Mode (Write) and Permits (5) exclude each other");
+        (await StartFailureAsync(new LockedAttribute("a") { Mode = LockMode.Write, Permits = 5 }))
+            .ShouldContain("Mode (Write) and Permits (5) exclude each other");
     }
 
     [Fact]
@@ -107,10 +108,11 @@ public sealed class StartTests
         await using var app = await TestApp.StartAsync(app => ((IEndpointRouteBuilder)app).DataSources.Add(source));
 
         source.Change(new RouteEndpoint(
-            context => context.Response.WriteAsync("ran"), RoutePatternFactory.Parse("/late"), 0, new EndpointMetadataCollection(new LockedAttribute("{")), "Late"));
+            context => context.Response.WriteAsync("ran"), RoutePatternFactory.Parse("/late"), 0,
+            new EndpointMetadataCollection(new LockedAttribute("{")), "Late"));
 
-        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Error).Any(), "the mistake was logged");
-        app.Logs.Ours(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("The endpoint 'Late' cannot take its lock.");
+        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Error).Any(), "the error was logged");
+        app.Logs.Ours(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("The endpoint 'Late' has an invalid lock.");
         await Should.ThrowAsync<InvalidOperationException>(() => app.Http.GetAsync("late"));
     }
 

@@ -16,7 +16,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
-/// <summary>Actions that <c>UseMvc</c> reaches have no endpoints.</summary>
+/// <summary>Tests actions that are routed by <c>UseMvc</c>, which have no endpoints.</summary>
 [Tier.Unit]
 public sealed class UseMvcTests
 {

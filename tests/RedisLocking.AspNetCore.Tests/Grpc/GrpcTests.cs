@@ -11,7 +11,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Grpc;
 
-/// <summary>A gRPC client understands why it was refused, so that its retry policy works.</summary>
+/// <summary>Verifies that a rejected gRPC call receives a status that the client and its retry policy can interpret.</summary>
 [Tier.Unit]
 public sealed class GrpcTests
 {
@@ -36,7 +36,7 @@ public sealed class GrpcTests
         var refused = await Should.ThrowAsync<RpcException>(async () => await new Stock.StockClient(channel).TakeAsync(Apples));
 
         refused.StatusCode.ShouldBe(StatusCode.Aborted);
-        refused.Status.Detail.ShouldStartWith("A request that must not run beside this one is being processed.");
+        refused.Status.Detail.ShouldStartWith("A conflicting request is being processed.");
         refused.Trailers.GetValue("grpc-retry-pushback-ms").ShouldBe("1000");
     }
 
@@ -55,7 +55,7 @@ public sealed class GrpcTests
         });
 
         var call = new Stock.StockClient(channel).TakeAsync(Apples).ResponseAsync;
-        await Eventually.BecomesTrueAsync(() => app.Locks.Asked.Count > 1, "the first attempt was refused");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Asked.Count > 1, "the first attempt was rejected");
         await held.DisposeAsync();
 
         (await call.WithPatience()).Name.ShouldBe("apples under stock");
@@ -141,7 +141,9 @@ public sealed class GrpcTests
 
     private static GrpcChannel Connect(TestApp app, RetryPolicy? retries = null) => GrpcChannel.ForAddress(app.Address, new GrpcChannelOptions
     {
-        ServiceConfig = retries is null ? null : new ServiceConfig { MethodConfigs = { new MethodConfig { Names = { MethodName.Default }, RetryPolicy = retries } } },
+        ServiceConfig = retries is null
+            ? null
+            : new ServiceConfig { MethodConfigs = { new MethodConfig { Names = { MethodName.Default }, RetryPolicy = retries } } },
     });
 
     [DisableLocking]

@@ -46,7 +46,8 @@ public sealed class LockingHealthCheckTests : IDisposable
     [InlineData(false)]
     public async Task A_store_that_does_not_answer_is_unhealthy(bool acquiring)
     {
-        (_locks.IsDown, _locks.ReleaseFails) = (acquiring, !acquiring);
+        _locks.IsDown = acquiring;
+        _locks.ReleaseFails = !acquiring;
 
         var entry = await CheckAsync();
 
@@ -69,7 +70,8 @@ public sealed class LockingHealthCheckTests : IDisposable
 
     [Fact]
     public void A_limit_of_nothing_is_refused() =>
-        Should.Throw<ArgumentOutOfRangeException>(() => new ServiceCollection().AddHealthChecks().AddLocking(degradedAbove: TimeSpan.Zero)).ParamName.ShouldBe("degradedAbove");
+        Should.Throw<ArgumentOutOfRangeException>(() => new ServiceCollection().AddHealthChecks().AddLocking(degradedAbove: TimeSpan.Zero))
+            .ParamName.ShouldBe("degradedAbove");
 
     [Fact]
     public async Task Checks_at_the_same_time_do_not_refuse_each_other()

@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Tests.Hosting;
 
 internal static class Answers
 {
-    /// <summary>The problem details of an answer, after a look at what all of them have.</summary>
+    /// <summary>Asserts that the response contains problem details with the expected status and the standard members, and returns them.</summary>
     public static async Task<JsonElement> ProblemAsync(this HttpResponseMessage response, HttpStatusCode expected)
     {
         response.StatusCode.ShouldBe(expected, await response.Content.ReadAsStringAsync());

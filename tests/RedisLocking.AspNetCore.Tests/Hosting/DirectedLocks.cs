@@ -2,36 +2,36 @@ using System.Collections.Concurrent;
 
 namespace RedisLocking.AspNetCore.Tests.Hosting;
 
-/// <summary>Locks in memory that a test can make fail, hold back and lose.</summary>
+/// <summary>An in-memory lock provider that records its calls, and lets a test simulate outages, delayed releases, and lost leases.</summary>
 internal sealed class DirectedLocks : ILockProvider, IDisposable
 {
     private readonly InMemoryLockProvider _locks = new();
 
-    /// <summary>The answers of idempotent requests, which are not down with the locks.</summary>
+    /// <summary>The idempotency store, which isn't affected by <see cref="IsDown"/>.</summary>
     public IAnswerStore Answers => _locks.Answers;
 
-    /// <summary>Every lock that was granted, in order.</summary>
+    /// <summary>The names of all acquired locks, in order.</summary>
     public ConcurrentQueue<string> Granted { get; } = new();
 
-    /// <summary>What the locks were asked for with.</summary>
+    /// <summary>The wait time and the options of each acquire attempt.</summary>
     public ConcurrentQueue<(TimeSpan Wait, LeaseOptions? Options)> Asked { get; } = new();
 
-    /// <summary>How many locks were released.</summary>
+    /// <summary>The number of released locks.</summary>
     public int Released => _released;
 
-    /// <summary>Nobody knows anything.</summary>
+    /// <summary>Whether acquire attempts throw <see cref="LockUnavailableException"/>.</summary>
     public bool IsDown { get; set; }
 
     /// <summary>Whether an acquisition completes asynchronously, as it does with Redis.</summary>
     public bool AcquiresAsynchronously { get; set; }
 
-    /// <summary>A release gets no answer.</summary>
+    /// <summary>Whether a release throws <see cref="LockUnavailableException"/>.</summary>
     public bool ReleaseFails { get; set; }
 
-    /// <summary>What a release waits for.</summary>
+    /// <summary>The task that each release waits for.</summary>
     public Task ReleaseGate { get; set; } = Task.CompletedTask;
 
-    /// <summary>Completes when a release was asked for.</summary>
+    /// <summary>Completes when the first release starts.</summary>
     public Task ReleaseAsked => _releaseAsked.Task;
 
     private readonly TaskCompletionSource _releaseAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,10 +53,10 @@ internal sealed class DirectedLocks : ILockProvider, IDisposable
         return new DirectedLock(this, _locks.AllOf(directed.ConvertAll(part => part.Inner)), directed[0].Options);
     }
 
-    /// <summary>Ends the lease of a lock under its holder.</summary>
+    /// <summary>Signals to the holder of the lock that its lease is lost.</summary>
     public void Lose(string name) => _held[name].Lose();
 
-    /// <summary>Whether somebody holds the lock.</summary>
+    /// <summary>Determines whether any caller holds the lock.</summary>
     public async Task<bool> IsHeldAsync(string name)
     {
         await using var lease = await _locks.Mutex(name).TryAcquireAsync();
@@ -124,7 +124,7 @@ internal sealed class DirectedLocks : ILockProvider, IDisposable
             Interlocked.Add(ref owner._released, Math.Max(1, Parts.Count));
             await inner.ReleaseAsync();
             return owner.ReleaseFails
-                ? throw new LockUnavailableException(Name, $"Nobody answered the release of '{Name}'.")
+                ? throw new LockUnavailableException(Name, $"The release of '{Name}' timed out.")
                 : !_lost.IsCancellationRequested;
         }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.AspNetCore.Tests.Hosting;
 
-/// <summary>Gives an application one controller. It may be a nested class, which no other application finds.</summary>
+/// <summary>Registers a single controller. It can be a nested class, which other test applications don't discover.</summary>
 internal sealed class OneController(Type controller) : IApplicationFeatureProvider<ControllerFeature>
 {
     public static IMvcBuilder Add<TController>(IServiceCollection services) => services.AddControllers().ConfigureApplicationPartManager(parts =>

@@ -3,20 +3,21 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.AspNetCore.Tests.Hosting;
 
-/// <summary>What the application logged.</summary>
+/// <summary>Records the log entries of a test application.</summary>
 internal sealed class RecordedLogs : ILoggerProvider
 {
     public ConcurrentQueue<(string Category, LogLevel Level, int Id, string Text)> Lines { get; } = new();
 
-    /// <summary>The lines of this package at that level or above.</summary>
+    /// <summary>Gets the entries that this package logged at the specified level or higher.</summary>
     public IEnumerable<(int Id, string Text)> Ours(LogLevel level) =>
-        Lines.Where(line => line.Level >= level && line.Category.StartsWith("RedisLocking.AspNetCore", StringComparison.Ordinal)).Select(line => (line.Id, line.Text));
+        Lines.Where(line => line.Level >= level && line.Category.StartsWith("RedisLocking.AspNetCore", StringComparison.Ordinal))
+            .Select(line => (line.Id, line.Text));
 
     public ILogger CreateLogger(string categoryName) => new Recorder(this, categoryName);
 
     public void Dispose()
     {
-        // Nothing is held.
+        // There's nothing to release.
     }
 
     private sealed class Recorder(RecordedLogs logs, string category) : ILogger

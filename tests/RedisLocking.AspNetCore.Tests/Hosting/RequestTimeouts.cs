@@ -7,7 +7,10 @@ namespace RedisLocking.AspNetCore.Tests.Hosting;
 
 internal static class RequestTimeouts
 {
-    /// <summary>Lets the timeout of the request pass now. ASP.NET Core's middleware takes no <see cref="TimeProvider"/>, so this cancels the source of its token.</summary>
+    /// <summary>
+    /// Triggers the request timeout immediately. The timeout middleware doesn't use a <see cref="TimeProvider"/>, so this cancels the source of its
+    /// cancellation token.
+    /// </summary>
     public static void PassTimeout(this HttpContext context)
     {
         var timeout = context.Features.GetRequiredFeature<IHttpRequestTimeoutFeature>().RequestTimeoutToken;

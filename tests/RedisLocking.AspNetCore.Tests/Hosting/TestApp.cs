@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.AspNetCore.Tests.Hosting;
 
-/// <summary>An application with locks in memory, started in this process and asked over HTTP.</summary>
+/// <summary>Runs an in-process web application with in-memory locks, and provides an HTTP client for it.</summary>
 internal sealed class TestApp : IAsyncDisposable
 {
     private readonly WebApplication _app;
@@ -28,10 +28,10 @@ internal sealed class TestApp : IAsyncDisposable
 
     public IServiceProvider Services => _app.Services;
 
-    /// <summary>Where Kestrel listens.</summary>
+    /// <summary>The address that Kestrel listens on.</summary>
     public Uri Address => new(_app.Urls.Single());
 
-    /// <summary>Starts an application whose pipeline has <c>UseLocking</c> and the endpoints that are mapped.</summary>
+    /// <summary>Starts an application that calls <c>UseLocking</c> and then maps the endpoints.</summary>
     public static Task<TestApp> StartAsync(
         Action<WebApplication> map, Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
         StartBareAsync(
@@ -58,10 +58,11 @@ internal sealed class TestApp : IAsyncDisposable
             },
             onKestrel);
 
-    /// <summary>Starts an application with just the pipeline and the services that are given, and an <see cref="ILockProvider"/>.</summary>
+    /// <summary>Starts an application with only an <see cref="ILockProvider"/> and the specified pipeline and services.</summary>
     public static async Task<TestApp> StartBareAsync(Action<WebApplication> pipeline, Action<IServiceCollection> services, bool onKestrel = false)
     {
-        var (locks, logs) = (new DirectedLocks(), new RecordedLogs());
+        var locks = new DirectedLocks();
+        var logs = new RecordedLogs();
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = Environments.Production });
         builder.Logging.ClearProviders().AddProvider(logs).SetMinimumLevel(LogLevel.Debug);
         builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers);

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Leases;
 
-/// <summary>The endpoint's token depends on the lease itself, because a server may be slow to set its own.</summary>
+/// <summary>Verifies that the endpoint's cancellation token is linked directly to the lease, because the server might cancel its token late.</summary>
 [Tier.Unit]
 public sealed class AbortOnLossTests
 {

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Leases;
 
-/// <summary>How a lease ends: with its request, under it, or when its client hangs up.</summary>
+/// <summary>Tests what happens to a request's lease if it's lost, if its release fails, or if the client disconnects.</summary>
 [Tier.Unit]
 public sealed class LeaseEndTests
 {
@@ -113,7 +113,7 @@ public sealed class LeaseEndTests
 
         await hangUp.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first);
-        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Debug).Any(line => line.Id == 5), "the server noticed");
+        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Debug).Any(line => line.Id == 5), "the cancellation was logged");
         await held.ReleaseAsync();
 
         (await second.WithPatience()).ShouldBe("second");

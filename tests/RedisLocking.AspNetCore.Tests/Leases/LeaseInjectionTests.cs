@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Leases;
 
-/// <summary>The handler, and what it calls, is given the lease.</summary>
+/// <summary>Tests how the lease is injected into a handler and its services.</summary>
 [Tier.Unit]
 public sealed class LeaseInjectionTests
 {
@@ -69,7 +69,7 @@ public sealed class LeaseInjectionTests
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", (ILockLease lease) => lease.Name.Value));
 
         (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.GetAsync("")))
-            .Message.ShouldContain("An ILockLease was injected, but the request holds no lock. Give the endpoint a lock");
+            .Message.ShouldContain("An ILockLease was injected, but the request holds no lock. Add [Locked(");
     }
 
     [Fact]

@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>A page of Blazor that is rendered on the server is locked as a Razor Page is.</summary>
+/// <summary>Verifies that a server-rendered Blazor page is locked in the same way as a Razor Page.</summary>
 [Tier.System]
 public sealed class BlazorFormTests(TestBrowser browser)
 {

@@ -3,7 +3,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>A form as one browser has got it, with its antiforgery token and cookie.</summary>
+/// <summary>Represents a form that one browser has loaded, with its antiforgery token and cookie.</summary>
 internal sealed partial record BrowserForm(TestApp App, string Path, string Token, string Cookie)
 {
     public static async Task<BrowserForm> OpenAsync(TestApp app, string path)

@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>What a person sees whose form meets a conflict.</summary>
+/// <summary>Tests the page that a browser receives if a form submission has a lock conflict.</summary>
 [Tier.Unit]
 public sealed class ConflictInFormTests
 {
@@ -18,7 +18,8 @@ public sealed class ConflictInFormTests
     public async Task A_Razor_page_keeps_what_was_typed_and_can_be_sent_again_even_if_it_runs_at_most_once()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => app.MapRazorPages().RequireLock(InForm).RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", AtMostOnce = true }),
+            app => app.MapRazorPages().RequireLock(InForm)
+                .RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", AtMostOnce = true }),
             services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
         var form = await BrowserForm.OpenAsync(app, "join");
 

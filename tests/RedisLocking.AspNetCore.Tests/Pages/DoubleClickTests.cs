@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>The antiforgery token of a form is its idempotency key.</summary>
+/// <summary>Tests forms that use their antiforgery token as the idempotency key.</summary>
 [Tier.Unit]
 public sealed class DoubleClickTests
 {
@@ -17,7 +17,8 @@ public sealed class DoubleClickTests
     public async Task The_second_click_gets_the_redirect_and_the_cookie_of_the_first()
     {
         await using var app = await StartAsync(Once);
-        var (form, seen) = (await BrowserForm.OpenAsync(app, "join"), app.Services.GetRequiredService<SeenValue>());
+        var form = await BrowserForm.OpenAsync(app, "join");
+        var seen = app.Services.GetRequiredService<SeenValue>();
         Task<HttpResponseMessage>? second = null;
         seen.Meanwhile = () => Task.FromResult(second = form.SendAsync("ann"));
 
@@ -55,7 +56,8 @@ public sealed class DoubleClickTests
     public async Task Another_browser_gets_neither_the_answer_nor_its_cookie()
     {
         await using var app = await StartAsync(Once);
-        var (form, other) = (await BrowserForm.OpenAsync(app, "join"), await BrowserForm.OpenAsync(app, "join"));
+        var form = await BrowserForm.OpenAsync(app, "join");
+        var other = await BrowserForm.OpenAsync(app, "join");
         await form.SendAsync("ann");
 
         using var shown = await (form with { Cookie = other.Cookie }).SendAsync("ann");
@@ -67,7 +69,8 @@ public sealed class DoubleClickTests
     public async Task A_Blazor_form_is_replayed_although_antiforgery_has_read_it()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(Once), services => services.AddEndpointLocking().AddRazorComponents());
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(Once),
+            services => services.AddEndpointLocking().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "club");
         await form.SendAsync("chess");
 

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>Says which method takes the lock.</summary>
+/// <summary>A page that acquires its lock only for POST requests.</summary>
 [Locked("edit:{id}", Methods = ["POST"])]
 [IgnoreAntiforgeryToken]
 public sealed class EditModel : PageModel

@@ -34,7 +34,7 @@ public sealed class InteractivePageTests
     [Route("/static"), ExcludeFromInteractiveRouting]
     public sealed class NeverInteractive : ComponentBase;
 
-    // The compiler makes such a class of "@rendermode InteractiveServer".
+    // The Razor compiler generates a class like this for "@rendermode InteractiveServer".
     private sealed class InteractiveServerAttribute : RenderModeAttribute
     {
         public override IComponentRenderMode Mode => RenderMode.InteractiveServer;

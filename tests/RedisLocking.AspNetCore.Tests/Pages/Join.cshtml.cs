@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>A form that signs its sender in. Tests give it its attributes.</summary>
+/// <summary>A form that signs the user in. Tests add its attributes.</summary>
 public sealed class JoinModel(SeenValue seen) : PageModel
 {
     [BindProperty]

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>Like a scaffolded Edit page, it shows the movie of its query and saves that of its form. Tests give it its lock.</summary>
+/// <summary>Like a scaffolded Edit page, it reads the movie ID from the query string for GET, and from the form for POST. Tests add its lock.</summary>
 [IgnoreAntiforgeryToken]
 public sealed class MovieModel : PageModel
 {

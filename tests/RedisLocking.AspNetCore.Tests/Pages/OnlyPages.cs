@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>Leaves an application some of the pages of this project.</summary>
+/// <summary>Restricts an application to the specified pages of this project.</summary>
 internal sealed class OnlyPages(string[] paths) : IPageRouteModelConvention
 {
     public static Action<IServiceCollection> Add(params string[] paths) =>

@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>A page is shown to everybody, and what its form does is locked.</summary>
+/// <summary>Verifies that a Razor Page is displayed without its lock, and that its form is handled under the lock.</summary>
 [Tier.Unit]
 public sealed class PageTests(TestBrowser browser)
 {
@@ -46,7 +46,9 @@ public sealed class PageTests(TestBrowser browser)
     }
 
     [Theory]
-    [InlineData("/Wrong/Handler", "The handler HandlerModel.OnGet of the page '/Wrong/Handler' cannot have its own lock, and cannot disable the lock of the page. Put [Locked] on the page model")]
+    [InlineData("/Wrong/Handler",
+        "The handler HandlerModel.OnGet of the page '/Wrong/Handler' cannot have its own lock, and cannot disable the lock of the page. "
+        + "Put [Locked] on the page model")]
     [InlineData("/Wrong/Template", "the route 'wrong/template' has no parameter of that name")]
     public async Task A_page_whose_lock_cannot_work_stops_the_start(string page, string mistake)
     {

@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>Tests give it its routes and its locks.</summary>
+/// <summary>A page that binds a value of any supported type. Tests add its routes and locks.</summary>
 [IgnoreAntiforgeryToken]
 public sealed class SpelledModel(SeenValue seen) : PageModel
 {

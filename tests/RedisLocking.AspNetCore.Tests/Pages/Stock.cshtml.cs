@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>Its form runs in a transaction.</summary>
+/// <summary>A page whose form is handled in a fenced transaction.</summary>
 [Locked("stock", Methods = ["POST"]), Fenced]
 [IgnoreAntiforgeryToken]
 public sealed class StockModel : PageModel

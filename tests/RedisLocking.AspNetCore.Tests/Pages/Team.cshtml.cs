@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
-/// <summary>Its lock needs the form, so only the POST can take it.</summary>
+/// <summary>A page whose lock name requires the form, so only POST requests acquire the lock.</summary>
 [Locked("team:{form:team}")]
 public sealed class TeamModel(ILockLeaseAccessor held) : PageModel
 {

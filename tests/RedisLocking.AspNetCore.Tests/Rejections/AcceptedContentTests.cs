@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Rejections;
 
-/// <summary>A refusal is written in what the client reads.</summary>
+/// <summary>Verifies that the format of a rejection follows the <c>Accept</c> header.</summary>
 [Tier.Unit]
 public sealed class AcceptedContentTests
 {

@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Rejections;
 
-/// <summary>What a request is answered that does not get its lock.</summary>
+/// <summary>Tests the response to a request that fails to acquire its lock.</summary>
 [Tier.Unit]
 public sealed class RejectionTests
 {
@@ -44,7 +44,8 @@ public sealed class RejectionTests
     public async Task A_policy_that_proceeds_serves_without_the_lock_when_the_store_is_down()
     {
         await using var app = await TestApp.StartAsync(app =>
-            app.MapGet("/", (HttpContext context, ILockLeaseAccessor accessor) => $"{context.Features.Get<ILockLeaseFeature>()!.Lease is null} {accessor.Lease is null}")
+            app.MapGet("/", (HttpContext context, ILockLeaseAccessor accessor) =>
+                $"{context.Features.Get<ILockLeaseFeature>()!.Lease is null} {accessor.Lease is null}")
                 .RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
         app.Locks.IsDown = true;
 

@@ -6,7 +6,7 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.Rejections;
 
-/// <summary>Under native AOT, the JSON options of an application know only the types that it has declared.</summary>
+/// <summary>Simulates Native AOT, where the application's JSON options support only the types that it declares.</summary>
 [Tier.Unit]
 public sealed class WithoutReflectionTests
 {

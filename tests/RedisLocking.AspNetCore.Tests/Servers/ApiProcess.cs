@@ -4,10 +4,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
-/// <summary>RedisLocking.TestApi as a process of its own; it ends with its input, so it cannot outlive this one.</summary>
+/// <summary>Runs RedisLocking.TestApi in a separate process. It exits when its standard input closes, so it can't outlive the tests.</summary>
 internal sealed class ApiProcess : IAsyncDisposable
 {
-    private static readonly string Assembly = typeof(ApiProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestApi").Value!;
+    private static readonly string Assembly =
+        typeof(ApiProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestApi").Value!;
 
     private readonly Process _process;
 
@@ -20,7 +21,8 @@ internal sealed class ApiProcess : IAsyncDisposable
         var start = new ProcessStartInfo("dotnet", [Assembly, redis.ConnectionString, .. more]) { RedirectStandardInput = true, RedirectStandardOutput = true };
         RunningTest.Needs(TestTier.System, "starts a program");
         var api = new ApiProcess(Process.Start(start)!);
-        api.Http.BaseAddress = new Uri(await api._process.StandardOutput.ReadLineAsync().WithPatience() ?? throw new InvalidOperationException("The API has ended."));
+        api.Http.BaseAddress = new Uri(
+            await api._process.StandardOutput.ReadLineAsync().WithPatience() ?? throw new InvalidOperationException("The API process has exited."));
         return api;
     }
 

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
-/// <summary>With <see cref="LockPolicy.ReleaseInBackground"/>, the response does not wait for the answer to the release.</summary>
+/// <summary>Verifies that the response doesn't wait for Redis to confirm the release if <see cref="LockPolicy.ReleaseInBackground"/> is set.</summary>
 [Tier.Redis]
 public sealed class BackgroundReleaseTests
 {
@@ -37,14 +37,17 @@ public sealed class BackgroundReleaseTests
     public async Task A_loss_that_only_the_answer_reveals_is_still_logged_with_its_route()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var app = await StartAsync(redis.ConnectionString, app => app.MapGet("/", async () => (await redis.CliAsync("DEL", "locks:{a}")).Number).RequireLock("a", InBackground));
+        await using var app = await StartAsync(
+            redis.ConnectionString, app => app.MapGet("/", async () => (await redis.CliAsync("DEL", "locks:{a}")).Number).RequireLock("a", InBackground));
 
         (await app.Http.GetStringAsync("").WithPatience()).ShouldBe("1");
 
         await Eventually.BecomesTrueAsync(
-            () => app.Logs.Ours(LogLevel.Warning).Any(line => line.Text.Contains("was lost before the request ended", StringComparison.Ordinal)), "the loss is logged");
+            () => app.Logs.Ours(LogLevel.Warning).Any(line => line.Text.Contains("was lost before the request ended", StringComparison.Ordinal)),
+            "the loss is logged");
     }
 
     private static Task<TestApp> StartAsync(string connectionString, Action<WebApplication> map) =>
-        TestApp.StartAsync(map, services: services => services.AddRedisLocking(connectionString, options => options.OperationDeadline = TimeSpan.FromMinutes(1)));
+        TestApp.StartAsync(
+            map, services: services => services.AddRedisLocking(connectionString, options => options.OperationDeadline = TimeSpan.FromMinutes(1)));
 }

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
-/// <summary>A Redis that stops is answered within the operation deadline.</summary>
+/// <summary>Verifies that requests complete within the operation deadline if Redis stops responding.</summary>
 [Tier.System]
 public sealed class OutageTests
 {

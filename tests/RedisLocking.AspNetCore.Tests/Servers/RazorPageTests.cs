@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
-/// <summary>A page is locked by an attribute on its model.</summary>
+/// <summary>Tests a Razor Page with a locked model in a separate process.</summary>
 [Tier.System]
 public sealed class RazorPageTests(RedisServerFixture redis)
 {

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
-/// <summary>Two processes on Kestrel, one Redis.</summary>
+/// <summary>Tests two application instances on Kestrel that share one Redis server.</summary>
 [Tier.System]
 public sealed class TwoServersTests(RedisServerFixture redis) : IAsyncLifetime
 {
@@ -28,7 +28,8 @@ public sealed class TwoServersTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Of_500_identical_requests_that_do_not_wait_one_succeeds_and_the_others_are_told_when_to_ask_again()
     {
         var answers = Enumerable.Range(0, Requests).Select(number => Server(number).PostAsync($"gated/{_id}", null)).ToArray();
-        await Eventually.BecomesTrueAsync(() => answers.Count(answer => answer.IsCompleted) == Requests - 1, "all but one were answered", TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(
+            () => answers.Count(answer => answer.IsCompleted) == Requests - 1, "all but one completed", TimeSpan.FromMinutes(2));
         foreach (var server in _servers)
             await server.Http.PostAsync("open-gate", null);
 

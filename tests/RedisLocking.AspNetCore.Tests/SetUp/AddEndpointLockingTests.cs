@@ -10,7 +10,7 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.SetUp;
 
-/// <summary>After <c>AddEndpointLocking</c> the pipeline needs no call, and no order of calls leaves an endpoint without its lock.</summary>
+/// <summary>Verifies that <c>AddEndpointLocking</c> requires no middleware calls, and that endpoints are locked in any middleware order.</summary>
 [Tier.Unit]
 public sealed class AddEndpointLockingTests
 {
@@ -122,16 +122,21 @@ public sealed class AddEndpointLockingTests
     {
         using var locks = new InMemoryLockProvider();
         var own = new KeepsNothing(locks.Answers, isOutage: false);
-        await using var app = await StartAsync(app => app.MapPost("/", [Idempotent] () => ""), services => services.AddSingleton(own).AddSingleton(isAnswerStore ? own : locks.Answers));
+        await using var app = await StartAsync(
+            app => app.MapPost("/", [Idempotent] () => ""), services => services.AddSingleton(own).AddSingleton(isAnswerStore ? own : locks.Answers));
 
-        app.Logs.Lines.Count(line => line.Text.Contains("AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<KeepsNothing>())", StringComparison.Ordinal)).ShouldBe(warnings);
+        app.Logs.Lines
+            .Count(line => line.Text.Contains("AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<KeepsNothing>())", StringComparison.Ordinal))
+            .ShouldBe(warnings);
     }
 
     [Fact]
     public async Task A_wrong_attribute_stops_the_start()
     {
-        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireLock("{route:id}")))).Message.ShouldContain("cannot take its lock");
-        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireIdempotency("unknown")))).Message.ShouldContain("cannot be [Idempotent]");
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireLock("{route:id}"))))
+            .Message.ShouldContain("has an invalid lock");
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireIdempotency("unknown"))))
+            .Message.ShouldContain("cannot be [Idempotent]");
     }
 
     [Fact]
@@ -140,7 +145,8 @@ public sealed class AddEndpointLockingTests
         await using var app = await StartAsync(app => app.MapGet("/", [Locked("a")] () => Held), WithoutStore);
 
         (await app.Http.GetStringAsync("")).ShouldBe("a");
-        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", [Idempotent] () => ""), WithoutStore))).Message.ShouldContain("needs an IAnswerStore");
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", [Idempotent] () => ""), WithoutStore)))
+            .Message.ShouldContain("needs an IAnswerStore");
 
         static void WithoutStore(IServiceCollection services) => services.RemoveAll<IAnswerStore>();
     }

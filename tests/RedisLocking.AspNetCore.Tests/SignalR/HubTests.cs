@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.SignalR;
 
-/// <summary>The lock of a hub belongs to a connection, whatever requests that consists of.</summary>
+/// <summary>Verifies that a SignalR connection holds the lock of its hub, regardless of how many HTTP requests it uses.</summary>
 [Tier.Unit]
 public sealed class HubTests
 {
@@ -43,7 +43,8 @@ public sealed class HubTests
 
         var refused = await Should.ThrowAsync<Exception>(() => connection.StartAsync().WithPatience());
 
-        refused.Message.ShouldContain("(WebSockets failed: The transport is disabled by the client.) (ServerSentEvents failed: The transport is disabled by the client.)");
+        refused.Message.ShouldContain(
+            "(WebSockets failed: The transport is disabled by the client.) (ServerSentEvents failed: The transport is disabled by the client.)");
         app.Locks.Granted.ShouldNotBeEmpty();
         (await app.Locks.IsHeldAsync("edit:7")).ShouldBeFalse();
     }

@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>A request that cannot name its lock is refused: with the placeholder's name, and never with what was sent.</summary>
+/// <summary>Verifies that a request without a valid lock name is rejected with an error that includes the placeholder, but never the value.</summary>
 [Tier.Unit]
 public sealed class BadInputTests
 {
@@ -125,7 +125,8 @@ public sealed class BadInputTests
     {
         await using var app = await StartAsync(onKestrel: true);
 
-        (await SendRawAsync(app, $"GET /header HTTP/1.1\r\nHost: x\r\nX-Id: {Secret}\r\nX-Id: b\r\nConnection: close\r\n\r\n")).ShouldContain("{header:X-Id} occurs more than once");
+        (await SendRawAsync(app, $"GET /header HTTP/1.1\r\nHost: x\r\nX-Id: {Secret}\r\nX-Id: b\r\nConnection: close\r\n\r\n"))
+            .ShouldContain("{header:X-Id} occurs more than once");
     }
 
     [Fact]

@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>A lock that reads the form leaves everything to the handler, however that reads it.</summary>
+/// <summary>Verifies that a handler can read the whole form in any way after the lock name was read from it.</summary>
 [Tier.Unit]
 public sealed class FormBodyTests
 {

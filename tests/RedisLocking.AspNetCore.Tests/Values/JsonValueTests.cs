@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>The lock sees the value that the handler is given, whatever a client does to make them differ.</summary>
+/// <summary>Verifies that the lock name uses the same JSON value that the handler receives, even for unusual bodies.</summary>
 [Tier.Unit]
 public sealed class JsonValueTests
 {
@@ -99,7 +99,7 @@ public sealed class JsonValueTests
 
     private static async Task CompareAsync(string body, Func<WebApplication, IEndpointConventionBuilder> map, Action<IServiceCollection>? services = null)
     {
-        // Hashed, so that any character may be in the value.
+        // Use the hash modifier, so that the value can contain any character.
         await using var app = await TestApp.StartAsync(app => map(app).RequireLock("{body:user.email|hash}"), services: services);
         await using var free = await TestApp.StartAsync(app => map(app), services: services);
         using var bound = await free.Http.PostJsonAsync("", body);

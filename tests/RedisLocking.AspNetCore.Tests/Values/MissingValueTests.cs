@@ -54,7 +54,8 @@ public sealed class MissingValueTests
 
         using var response = await app.Http.PostAsync($"spelled{query}", new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Granted.SingleOrDefault()).ShouldBe((HttpStatusCode.OK, value, value));
+        (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Granted.SingleOrDefault())
+            .ShouldBe((HttpStatusCode.OK, value, value));
         app.Logs.Ours(LogLevel.Warning).Select(warning => warning.Id).ShouldBe(value is null ? [23] : []);
     }
 

@@ -8,7 +8,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>Where the values of a lock's name come from.</summary>
+/// <summary>Tests each source of placeholder values.</summary>
 [Tier.Unit]
 public sealed class PlaceholderTests
 {
@@ -107,7 +107,8 @@ public sealed class PlaceholderTests
         await using var app = await BodyAppAsync(onKestrel: true);
         var text = $$"""{"more":"{{new string('x', 50_000)}}","id":"7"}""";
 
-        using var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = new StringContent(text, new System.Net.Http.Headers.MediaTypeHeaderValue("application/json")) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "");
+        request.Content = new StringContent(text, new System.Net.Http.Headers.MediaTypeHeaderValue("application/json"));
         request.Headers.TransferEncodingChunked = true;
         using var response = await app.Http.SendAsync(request);
 
@@ -160,8 +161,10 @@ public sealed class PlaceholderTests
                     return next(context);
                 });
                 pipeline.UseLocking();
-                pipeline.MapGet("/things/{id}", (ILockLease lease) => lease.Name.Value).RequireLock(template.Contains("maybe", StringComparison.Ordinal) ? "unused" : template);
-                pipeline.MapGet("/maybe/{maybe?}", (ILockLease lease) => lease.Name.Value).RequireLock(template.Contains("maybe", StringComparison.Ordinal) ? template : "unused");
+                pipeline.MapGet("/things/{id}", (ILockLease lease) => lease.Name.Value)
+                    .RequireLock(template.Contains("maybe", StringComparison.Ordinal) ? "unused" : template);
+                pipeline.MapGet("/maybe/{maybe?}", (ILockLease lease) => lease.Name.Value)
+                    .RequireLock(template.Contains("maybe", StringComparison.Ordinal) ? template : "unused");
             },
             services => services.AddLocking());
         using var response = await send(app.Http);

@@ -11,7 +11,7 @@ using RedisLocking.Matrix.Tests.Handlers;
 
 namespace RedisLocking.Matrix.Tests.Applications;
 
-/// <summary>Registers the framework of an application, with its binder's settings.</summary>
+/// <summary>Registers the framework of an application and its model binding settings.</summary>
 internal static class Frameworks
 {
     public static void Add(IServiceCollection services, Plan plan, Assembly handlers)
@@ -28,7 +28,7 @@ internal static class Frameworks
         else if (application.Hosting is Hosting.Blazor)
             services.AddRazorComponents();
         else if (application.Hosting is Hosting.FastEndpoints)
-            services.AddFastEndpoints(options => (options.DisableAutoDiscovery, options.Assemblies) = (true, [handlers]));
+            AddFastEndpoints(services, handlers);
         else
             services.ConfigureHttpJsonOptions(options => Configure(options.SerializerOptions, application.JsonSettings));
     }
@@ -40,8 +40,17 @@ internal static class Frameworks
         if (binding is Binding.LoweringConverter or Binding.AllJsonSettings)
             options.Converters.Add(new LoweringConverter());
         if (binding is Binding.LenientJson or Binding.AllJsonSettings)
-            (options.AllowTrailingCommas, options.ReadCommentHandling) = (true, JsonCommentHandling.Skip);
+        {
+            options.AllowTrailingCommas = true;
+            options.ReadCommentHandling = JsonCommentHandling.Skip;
+        }
     }
+
+    private static void AddFastEndpoints(IServiceCollection services, Assembly handlers) => services.AddFastEndpoints(options =>
+    {
+        options.DisableAutoDiscovery = true;
+        options.Assemblies = [handlers];
+    });
 
     private static void AddMvc(IServiceCollection services, Plan plan, Assembly handlers)
     {
@@ -60,7 +69,7 @@ internal static class Frameworks
         }
     }
 
-    // Otherwise the start writes a key into the user's profile.
+    // Keep the keys in memory. By default, startup writes a key to the user profile.
     private static void AddDataProtection(IServiceCollection services) =>
         services.AddDataProtection().AddKeyManagementOptions(options => options.XmlRepository = new KeysInMemory());
 

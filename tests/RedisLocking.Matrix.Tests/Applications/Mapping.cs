@@ -10,12 +10,12 @@ using RedisLocking.Matrix.Tests.Handlers;
 
 namespace RedisLocking.Matrix.Tests.Applications;
 
-/// <summary>Maps the handlers of an application. Without <paramref name="locks"/>, it makes the same calls but none of RedisLocking.</summary>
+/// <summary>Maps the handlers of an application. If <paramref name="locks"/> is false, it omits only the RedisLocking calls.</summary>
 internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bool locks)
 {
     private const string Conventional = "{controller}/{action}/{itemId?}";
 
-    // FastEndpoints keeps its configuration in statics, so only one of its applications may exist at a time.
+    // FastEndpoints stores its configuration in static fields, so only one FastEndpoints application can exist at a time.
     private static readonly AsyncLocal<Mapping> OfFastEndpoints = new();
 
     private readonly ApplicationCell _application = plan.Application;

@@ -11,7 +11,7 @@ using RedisLocking.Matrix.Tests.Handlers;
 
 namespace RedisLocking.Matrix.Tests.Applications;
 
-/// <summary>What a client got, and the values with which a handler ran.</summary>
+/// <summary>Contains the response to a request, and the value that the handler received each time it ran.</summary>
 internal sealed partial record Answer(int Status, string? ContentType, string Body, object?[] Runs, int FilterCalls)
 {
     public bool IsAccepted => Status is >= 200 and < 400;
@@ -28,7 +28,7 @@ internal sealed partial record Answer(int Status, string? ContentType, string Bo
     private static partial Regex Trace();
 }
 
-/// <summary>The application of a plan on a test server, with or without RedisLocking.</summary>
+/// <summary>Runs the application of a plan on a test server, with or without RedisLocking.</summary>
 internal sealed class RunningApplication : IAsyncDisposable
 {
     private readonly Probe _probe = new();
@@ -84,7 +84,7 @@ internal sealed class RunningApplication : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            // The test server passes on the exception for which a real server answers 500.
+            // The test server rethrows an exception for which a real server would return 500.
             return new(500, null, $"{failure.GetType().Name}: {failure.Message}", _probe.Take(), _probe.TakeFilterCalls());
         }
     }

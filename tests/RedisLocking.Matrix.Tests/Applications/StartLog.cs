@@ -8,7 +8,7 @@ namespace RedisLocking.Matrix.Tests.Applications;
 
 internal sealed record LogLine(LogLevel Level, string Text);
 
-/// <summary>What RedisLocking logs while an application starts. A later line excuses nothing, because a handler may have run by then.</summary>
+/// <summary>Records what RedisLocking logs during startup. Later entries are ignored, because a handler might already have run unlocked.</summary>
 internal sealed partial class StartLog : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<LogLine> _lines = new();
@@ -16,7 +16,7 @@ internal sealed partial class StartLog : ILoggerProvider, ILogger
 
     public void Close() => _hasStarted = true;
 
-    /// <summary>The lines that name the endpoint, or that name its placeholder and no other endpoint.</summary>
+    /// <summary>Gets the entries that mention the endpoint, or that mention its placeholder and no other endpoint.</summary>
     public IEnumerable<LogLine> About(EndpointCell endpoint) =>
         _lines.Where(line => Names(line, endpoint.Name) || (Names(line, endpoint.Placeholder) && !AnyEndpoint().IsMatch(line.Text)));
 

@@ -7,7 +7,7 @@ using RedisLocking.Matrix.Tests.Cells;
 
 namespace RedisLocking.Matrix.Tests.Applications;
 
-/// <summary>The HTTP request of a cell. It can be sent several times.</summary>
+/// <summary>Builds the HTTP request for a <see cref="RequestCell"/>. The request can be sent multiple times.</summary>
 internal sealed partial class WrittenRequest
 {
     private readonly RequestCell _cell;
@@ -30,7 +30,7 @@ internal sealed partial class WrittenRequest
 
     private bool IsBlazor => _cell.Application.Hosting is Hosting.Blazor;
 
-    // Blazor refuses a POST without a form.
+    // Blazor rejects a POST request without a form.
     private HttpMethod Method => IsBlazor && _form.Count == 0 ? HttpMethod.Get : HttpMethod.Post;
 
     private string Address =>

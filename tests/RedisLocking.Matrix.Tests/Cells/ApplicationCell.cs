@@ -23,7 +23,7 @@ internal enum Attachment
     OnRequestClass,
     WithLockAttributesOf,
 
-    /// <summary><c>RequireLock</c> on what the call of <c>Map…</c> returns.</summary>
+    /// <summary><c>RequireLock</c> on the result of the <c>Map…</c> call.</summary>
     RequireLockOnBuilder,
 
     /// <summary><c>RequireLock</c> on the outermost group.</summary>
@@ -52,7 +52,7 @@ internal enum Binding
     OwnBinder,
 }
 
-/// <summary>What the application adds to the endpoints of its first builder.</summary>
+/// <summary>Specifies which filter the application adds to the endpoints of its first builder.</summary>
 internal enum Filtering
 {
     NoFilter,
@@ -64,7 +64,7 @@ internal enum Filtering
 
 internal enum Container { BuiltIn, Autofac }
 
-/// <summary>The coordinates that all endpoints of one application share.</summary>
+/// <summary>Contains the matrix coordinates that all endpoints of one application share.</summary>
 internal sealed record ApplicationCell(
     Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding, Filtering Filtering, Container Container)
 {
@@ -82,7 +82,7 @@ internal sealed record ApplicationCell(
 
     public bool HasOpenApi => Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.FastEndpoints;
 
-    /// <summary>Whether the framework looks for a value in several places of a request.</summary>
+    /// <summary>Whether the framework searches multiple locations of a request for a value.</summary>
     public bool SearchesForValues => Hosting is not (Hosting.MinimalApi or Hosting.ApiControllers or Hosting.Blazor);
 
     public bool HasTwoRoutes => Routing is Routing.TwoRoutesOfOneBuilder or Routing.TwoRoutesOfTwoBuilders;
@@ -96,7 +96,7 @@ internal sealed record ApplicationCell(
         Attachment is Attachment.RequireLockOnGroup
         || (Attachment is Attachment.RequireLockOnBuilder && Hosting is not (Hosting.MinimalApi or Hosting.FastEndpoints));
 
-    /// <summary>FastEndpoints keeps its serializer in a static, so all of its applications have the same JSON settings.</summary>
+    /// <summary>FastEndpoints stores its serializer in a static field, so all its applications have the same JSON settings.</summary>
     public Binding JsonSettings => Hosting is Hosting.FastEndpoints ? Binding.AllJsonSettings : Binding;
 
     public string JsonName => JsonSettings is Binding.SnakeCase or Binding.AllJsonSettings ? "item_id" : "itemId";

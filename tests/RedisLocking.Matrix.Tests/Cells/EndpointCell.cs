@@ -1,18 +1,18 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>How the handler declares its value, and so which placeholder a user writes.</summary>
+/// <summary>Specifies how the handler declares its value, which determines the placeholder.</summary>
 internal enum Shape
 {
     RouteParameter,
     QueryParameter,
 
-    /// <summary>A parameter whose placeholder names no source.</summary>
+    /// <summary>A parameter whose placeholder has no source.</summary>
     Parameter,
     Header,
     FormField,
     FormModel,
 
-    /// <summary>A model whose placeholder names no source. A page also has an <c>OnGet</c> with a parameter of that name.</summary>
+    /// <summary>A model whose placeholder has no source. A page also has an <c>OnGet</c> handler with a parameter of the same name.</summary>
     Model,
     JsonBody,
 }
@@ -32,10 +32,10 @@ internal enum ReturnValue
     NullText,
 }
 
-/// <summary>By default, an endpoint of FastEndpoints accepts only JSON. With <c>ClearDefaultAccepts</c> it takes any request, also one with JSON.</summary>
+/// <summary>By default, a FastEndpoints endpoint accepts only JSON. With <c>ClearDefaultAccepts</c>, it accepts any content type.</summary>
 internal enum Accepts { DefaultContentTypes, AnyContentType }
 
-/// <summary>One handler of an application. Its name is the name of its class and a segment of its routes.</summary>
+/// <summary>Describes one handler of an application. Its name is used as its class name and as a segment of its routes.</summary>
 internal sealed record EndpointCell(
     ApplicationCell Application, string Name, Shape Shape, Kind Kind, WhenValueIsMissing WhenMissing, Accepts Accepts, ReturnValue Returns)
 {
@@ -54,10 +54,10 @@ internal sealed record EndpointCell(
 
     public LockedAttribute Lock => RefusesNothing ? new($"v:{Placeholder}") : new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
 
-    /// <summary>Whether the application must also answer the requests that it refuses, as it does alone.</summary>
+    /// <summary>Whether invalid requests must also receive the same response as without RedisLocking.</summary>
     public bool RefusesNothing => Application.IsRecommended && WhenMissing is WhenValueIsMissing.Proceed;
 
-    /// <summary>How a client sends the value to the place that the placeholder names.</summary>
+    /// <summary>The carrier that matches the placeholder's source.</summary>
     public Carrier OwnCarrier => Shape switch
     {
         Shape.RouteParameter => Carrier.Route,
@@ -72,7 +72,7 @@ internal sealed record EndpointCell(
 
     public bool RequiresRouteValue => Shape is Shape.RouteParameter && !Application.HasConventionalRoutes;
 
-    /// <summary>The last segment of the route. It is optional where it only competes with the place that the placeholder names.</summary>
+    /// <summary>The last segment of the route. It's optional if the route is only an alternative to the placeholder's source.</summary>
     public string RouteParameter => (Application, Shape) switch
     {
         ({ HasConventionalRoutes: true }, _) => "{itemId?}",
@@ -86,7 +86,7 @@ internal sealed record EndpointCell(
 
     public string Pattern(string prefix = "") => $"{prefix}/{Name}/Run/{RouteParameter}".TrimEnd('/');
 
-    /// <summary>The route as a user writes it for <c>ForRoute</c>.</summary>
+    /// <summary>Gets the route that's passed to <c>ForRoute</c>.</summary>
     public string WholeRoute(Entrance entrance) =>
         Application.HasConventionalRoutes ? $"{Application.Prefix(entrance)}/{Name}/Run" : Pattern(Application.Prefix(entrance));
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>Where and in which encoding a request carries a value.</summary>
+/// <summary>Specifies the location and the encoding of a value in a request.</summary>
 internal enum Carrier
 {
     None,
@@ -39,12 +39,12 @@ internal enum Spelling { Documented, Unusual, Rare, Padded, DefaultOfType, Empty
 
 internal enum Entrance { FirstRoute, SecondRoute }
 
-/// <summary>One request. <paramref name="Rival"/> carries a second, different value.</summary>
+/// <summary>Describes one request. <paramref name="Rival"/> is the carrier of a second, different value.</summary>
 internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Carrier Carrier, Spelling Spelling, Carrier Rival)
 {
     public ApplicationCell Application => Endpoint.Application;
 
-    /// <summary>Whether the request has one value, in the place that the placeholder names.</summary>
+    /// <summary>Whether the request has exactly one value, in the placeholder's source.</summary>
     public bool IsPlain => Carrier == Endpoint.OwnCarrier && Rival is Carrier.None;
 
     public IEnumerable<Enum> EndpointCoordinates =>

@@ -1,6 +1,6 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>Says which combinations make sense. A rule states what a framework can express, never what RedisLocking gets right.</summary>
+/// <summary>Determines which combinations are valid. A rule describes what a framework supports, never what RedisLocking handles correctly.</summary>
 internal static class Rules
 {
     public static bool MakesSense(ApplicationCell application) =>
@@ -25,7 +25,7 @@ internal static class Rules
         Routing.NestedGroups => !application.UsesMvcRouter,
         Routing.TwoRoutesOfOneBuilder => application.Hosting is not Hosting.ConventionalRoutes,
 
-        // FastEndpoints names its endpoints, so it cannot map them twice.
+        // FastEndpoints assigns unique endpoint names, so its endpoints can't be mapped twice.
         Routing.TwoRoutesOfTwoBuilders => !application.UsesMvcRouter && application.Hosting is not Hosting.FastEndpoints,
         _ => true,
     };
@@ -66,10 +66,10 @@ internal static class Rules
         (Hosting.Blazor, Shape.Header or Shape.JsonBody or Shape.Model) => false,
         (Hosting.Blazor, Shape.QueryParameter or Shape.Parameter) => endpoint.Kind is not Kind.Enumeration,
 
-        // A shared template also reaches the endpoints of Blazor itself, whose routes lack the parameter.
+        // A shared template also applies to Blazor's built-in endpoints, whose routes lack the parameter.
         (Hosting.Blazor, Shape.RouteParameter) => endpoint.Kind is not (Kind.Enumeration or Kind.Date) && !endpoint.Application.SharesTemplate,
 
-        // Each handler of FastEndpoints has a model, so these shapes equal two others.
+        // Every FastEndpoints handler has a model, so these shapes would duplicate two others.
         (Hosting.FastEndpoints, Shape.Model or Shape.FormModel) => false,
         _ => true,
     };
@@ -104,11 +104,11 @@ internal static class Rules
         Spelling.Documented => true,
         _ when request.Carrier is Carrier.None => false,
 
-        // Only there is it certain that the handler's default is the one that the client has sent.
+        // Only with these carriers is it certain that the default value came from the client.
         Spelling.DefaultOfType => request.Carrier == request.Endpoint.OwnCarrier || request.Carrier.IsLarge() || request.Carrier is Carrier.Utf16Json,
         Spelling.Empty => request.Carrier is not Carrier.Route,
 
-        // A header has only ASCII, and a server trims it.
+        // A header can contain only ASCII, and the server trims it.
         Spelling.Rare or Spelling.Padded => !request.Carrier.IsHeader(),
         _ => true,
     };

@@ -1,10 +1,11 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>An application, and the requests that it gets.</summary>
+/// <summary>Describes an application and the requests that are sent to it.</summary>
 internal sealed record Plan(ApplicationCell Application, IReadOnlyList<EndpointCell> Endpoints, IReadOnlyList<RequestCell> Requests);
 
 /// <summary>
-/// The whole product of the dimensions is too large. So some dimensions are crossed completely for every seed, and the seed chooses the others.
+/// Selects the combinations to test. The full Cartesian product is too large, so some dimensions are combined exhaustively for every seed, and the
+/// seed selects the values of the others.
 /// </summary>
 internal sealed class Sampler(int seed)
 {
@@ -71,7 +72,7 @@ internal sealed class Sampler(int seed)
         RequestsTo(endpoint, [Carrier.QueryTwice, Carrier.FormTwice, Carrier.LargeJson, Carrier.CompressedLargeJson, Carrier.Utf16Json])
             .Where(one => one is { Entrance: Entrance.FirstRoute, Rival: Carrier.None, Spelling: Spelling.Unusual or Spelling.DefaultOfType });
 
-    /// <summary>Only text has the spellings that a name cannot hold, and only text is changed by a binder.</summary>
+    /// <summary>Selects string endpoints, because only strings can be invalid in a lock name or be changed by the custom binders.</summary>
     private EndpointCell[] Texts(EndpointCell[] all) => OneOfEach(all.Where(one => one.Kind is Kind.Text), one => one.Shape);
 
     private IEnumerable<RequestCell> EveryEncoding(EndpointCell endpoint)

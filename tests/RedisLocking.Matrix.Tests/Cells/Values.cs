@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>The values that requests carry, and the spelling that docs/locked.md gives them in the name of a lock.</summary>
+/// <summary>Defines the values that requests contain, and their spelling in a lock name according to docs/locked.md.</summary>
 internal static class Values
 {
     private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";
@@ -25,7 +25,7 @@ internal static class Values
 
     public static string Rival(Kind kind) => Rows[kind].Rival;
 
-    /// <summary>The text that a client sends, or null if the kind has no such spelling.</summary>
+    /// <summary>Gets the text that a client sends, or null if the type has no such spelling.</summary>
     public static string? Text(Kind kind, Spelling spelling) => (spelling, kind) switch
     {
         (Spelling.Documented, _) => Rows[kind].Documented,
@@ -48,7 +48,7 @@ internal static class Values
         return InName(argument, request) is { } value ? [value] : [];
     }
 
-    /// <summary>The value in the name of its lock, or null if it is missing. A type's default is missing unless the client has sent it.</summary>
+    /// <summary>Gets the value as it appears in the lock name, or null if it's missing. A default value is missing unless the client sent it.</summary>
     private static string? InName(object? value, RequestCell request) => value switch
     {
         null or "" => null,

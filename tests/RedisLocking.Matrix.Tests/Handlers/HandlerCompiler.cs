@@ -5,7 +5,7 @@ using RedisLocking.Matrix.Tests.Cells;
 
 namespace RedisLocking.Matrix.Tests.Handlers;
 
-/// <summary>Compiles the handlers of one application into an assembly of their own, so that no framework finds those of another.</summary>
+/// <summary>Compiles the handlers of each application into a separate assembly, so that a framework doesn't discover the handlers of another.</summary>
 internal static class HandlerCompiler
 {
     private const string Usings = """

@@ -2,7 +2,7 @@ using RedisLocking.Matrix.Tests.Cells;
 
 namespace RedisLocking.Matrix.Tests.Handlers;
 
-/// <summary>Writes the C# of one handler, with the attributes and parameters that a user would write.</summary>
+/// <summary>Generates the C# source of one handler, with the attributes and parameters that a user would write.</summary>
 internal sealed class HandlerSource(EndpointCell endpoint)
 {
     private readonly ApplicationCell _application = endpoint.Application;
@@ -38,7 +38,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
 
     private string Parameter => $"{Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
 
-    /// <summary>The attribute of the parameter. It is left out where the framework finds the value without it.</summary>
+    /// <summary>The binding attribute of the parameter. It's omitted if the framework finds the value without it.</summary>
     private string Source => (endpoint.Shape, _application.Hosting) switch
     {
         _ when _application is { IsMvc: true, Binding: Binding.OwnBinder } => "[ModelBinder(typeof(LoweringBinder))]",
@@ -88,7 +88,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         }
         """;
 
-    // The view is what the Razor compiler makes of a page without markup.
+    // The view is the class that the Razor compiler generates for a page without markup.
     private string Page => $$"""
         {{(endpoint.HasRouteParameter ? $"[RazorCompiledItemMetadata(\"RouteTemplate\", \"{endpoint.RouteParameter}\")]" : "")}}
         public class {{_name}}View : Page

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 
 namespace RedisLocking.Matrix.Tests.Handlers;
 
-/// <summary>An application's own binder of MVC, which changes the value.</summary>
+/// <summary>A custom MVC model binder that converts the value to lowercase.</summary>
 public sealed class LoweringBinder : IModelBinder
 {
     public Task BindModelAsync(ModelBindingContext bindingContext)
@@ -15,7 +15,7 @@ public sealed class LoweringBinder : IModelBinder
     }
 }
 
-/// <summary>An application's own JSON converter, which changes the value.</summary>
+/// <summary>A custom JSON converter that converts the value to lowercase.</summary>
 internal sealed class LoweringConverter : JsonConverter<string>
 {
     public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()?.ToLowerInvariant();

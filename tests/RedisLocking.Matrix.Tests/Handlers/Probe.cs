@@ -3,13 +3,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Matrix.Tests.Handlers;
 
-/// <summary>Records the values with which the handlers of one application run. An application gets one request at a time.</summary>
+/// <summary>Records the values that the handlers of one application receive. An application handles one request at a time.</summary>
 public sealed class Probe
 {
     private readonly List<object?> _values = [];
     private int _filterCalls;
 
-    /// <summary>Records a run, and returns the handler's answer.</summary>
+    /// <summary>Records a handler call, and returns the response text.</summary>
     public static string Record(HttpContext http, object? value)
     {
         http.RequestServices.GetRequiredService<Probe>()._values.Add(value);

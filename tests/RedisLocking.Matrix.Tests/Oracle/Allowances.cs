@@ -4,12 +4,15 @@ using RedisLocking.Matrix.Tests.Cells;
 
 namespace RedisLocking.Matrix.Tests.Oracle;
 
-/// <summary>All exceptions to the two invariants. Anything that is not listed here is a failure.</summary>
+/// <summary>
+/// Lists the permitted exceptions to the two invariants: a handler never runs without its lock, and the library doesn't change a response. Any other
+/// difference is a failure.
+/// </summary>
 internal static class Allowances
 {
     /// <summary>
-    /// The refusals that released defaults force, although the application alone accepts the request. A rule gets the request and the value
-    /// of the handler, which is null if it is missing.
+    /// The rejections that the released defaults require, although the application accepts the request without RedisLocking. A rule receives the
+    /// request and the handler's value, which is null if it's missing.
     /// </summary>
     private static readonly (string Name, int[] Statuses, Func<RequestCell, string?, bool> Applies)[] Refusals =
     [
@@ -21,28 +24,30 @@ internal static class Allowances
         ("a value that is sent twice", [400],
             (request, value) => request.Carrier.IsTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
         ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasOddBody(request)),
-        ("a body that cannot be read, where the arguments cannot be seen", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
+        ("a body that cannot be read, with inaccessible arguments", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];
 
     public static string? ForcedRefusal(RequestCell request, string? value, Answer answer) =>
         answer.Runs.Length > 0 || IsNeverRefused(request) ? null
         : Refusals.FirstOrDefault(one => one.Statuses.Contains(answer.Status) && one.Applies(request, value)).Name;
 
-    /// <summary>Whether this failure of the start is the one that the docs of <c>ForRoute</c> promise.</summary>
+    /// <summary>Determines whether the startup failure is the one that's documented for <c>ForRoute</c>.</summary>
     public static bool MayStopStart(ApplicationCell application, Exception failure) =>
         application.ForgetsSecondRoute && failure.Message.Contains("ForRoute", StringComparison.Ordinal);
 
-    /// <summary>The line of the start that tells the user that this handler may run without its lock.</summary>
+    /// <summary>Finds the startup log entry that reports that this handler might run without its lock.</summary>
     public static LogLine? Notice(RequestCell request, StartLog log) =>
         log.About(request.Endpoint).OrderByDescending(line => line.Level).FirstOrDefault(line =>
             line.Level >= LogLevel.Warning
             || (ChangesHiddenValue(request) && line.Text.Contains(request.Endpoint.Placeholder, StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>Why a notice may take the place of the lock here, or null. Without this list, a warning for every endpoint would pass.</summary>
+    /// <summary>
+    /// Returns the reason that a log entry is acceptable instead of the lock, or null. Without this list, a warning for every endpoint would pass.
+    /// </summary>
     public static string? ReasonForNotice(RequestCell request, LogLine notice) => request switch
     {
         { Application.ForgetsSecondRoute: true, Entrance: Entrance.SecondRoute } when notice.Level >= LogLevel.Error =>
-            "a second route that ForRoute does not name",
+            "a second route that ForRoute does not select",
         { Application: { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi } } => "a type that binds itself from the HttpContext",
         _ when ChangesHiddenValue(request) => "a Blazor model that changes its value",
         _ => null,
@@ -54,7 +59,7 @@ internal static class Allowances
     private static bool IsNeverRefused(RequestCell request) =>
         request.Endpoint.RefusesNothing && !HidesArguments(request) && request.Application is not { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi };
 
-    // Without [ApiController], MVC calls the handler with no model then.
+    // Without [ApiController], MVC calls the handler with a null model for such a body.
     private static bool HasOddBody(RequestCell request) =>
         request.Endpoint.Placeholder.Contains("body:", StringComparison.Ordinal)
         && (request.Carrier is Carrier.JsonWithTrailingComma or Carrier.JsonWithComment or Carrier.Utf16Json

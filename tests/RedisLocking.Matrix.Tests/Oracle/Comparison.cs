@@ -6,7 +6,7 @@ using RedisLocking.Matrix.Tests.Handlers;
 
 namespace RedisLocking.Matrix.Tests.Oracle;
 
-/// <summary>Plays a plan without RedisLocking and then with it, and checks both invariants.</summary>
+/// <summary>Runs a plan without RedisLocking and then with it, and checks the invariants.</summary>
 internal sealed class Comparison(Plan plan, Report report)
 {
     private readonly List<(RequestCell Cell, WrittenRequest Request, Answer Alone)> _exchanges = [];
@@ -29,7 +29,7 @@ internal sealed class Comparison(Plan plan, Report report)
             if ((alone.IsAccepted || cell.Endpoint.RefusesNothing) && !free.Matches(alone))
                 JudgeOtherAnswer(cell, values.FirstOrDefault(), free, $"{request}\nalone: {alone}\nlocked: {free}");
 
-            // A name of that length cannot be held without AddRedisLocks.
+            // A name of this length is valid only with AddRedisLocks.
             foreach (var value in values.Where(value => value.Length < 1000 || plan.Application.IsRecommended))
                 await ContendAsync(locked, cell, request, value, free);
         }
@@ -76,7 +76,7 @@ internal sealed class Comparison(Plan plan, Report report)
         catch (Exception failure)
         {
             if (Allowances.MayStopStart(plan.Application, failure))
-                report.Allow("the start fails: a second route that ForRoute does not name");
+                report.Allow("startup fails: a second route that ForRoute does not select");
             else
                 report.Fail(Fault.StartFails, plan.Application, failure.Message);
             return false;
@@ -86,7 +86,7 @@ internal sealed class Comparison(Plan plan, Report report)
     private void JudgeOtherAnswer(RequestCell cell, string? value, Answer free, string details)
     {
         if (Allowances.ForcedRefusal(cell, value, free) is { } reason)
-            report.Allow($"refused: {reason}");
+            report.Allow($"rejected: {reason}");
         else
             report.Fail(Fault.AnswerChanges, cell, details);
     }
@@ -119,10 +119,10 @@ internal sealed class Comparison(Plan plan, Report report)
         else if (Allowances.ReasonForNotice(cell, notice) is { } reason)
             report.Allow($"unlocked after a notice: {reason}");
         else
-            report.Fail(Fault.RunsUnlockedAfterWarning, cell, $"{details}\nthe start: {notice.Text}");
+            report.Fail(Fault.RunsUnlockedAfterWarning, cell, $"{details}\nstartup log: {notice.Text}");
     }
 
-    /// <summary>Whether every framework must give the value to its handler. By default, JSON has an enumeration only as a number.</summary>
+    /// <summary>Determines whether every framework must pass the value to its handler. By default, JSON represents an enum only as a number.</summary>
     private static bool IsPlainest(RequestCell cell) =>
         cell.IsPlain && cell.Spelling == (cell is { Carrier: Carrier.Json, Endpoint.Kind: Kind.Enumeration } ? Spelling.Unusual : Spelling.Documented);
 }

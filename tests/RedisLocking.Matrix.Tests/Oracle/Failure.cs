@@ -7,7 +7,7 @@ internal enum Fault
 {
     RunsUnlockedSilently,
 
-    /// <summary>The start has warned, but <see cref="Allowances"/> expects a lock.</summary>
+    /// <summary>A warning was logged at startup, but <see cref="Allowances"/> requires a lock.</summary>
     RunsUnlockedAfterWarning,
     ConflictIsNot409,
     LockStaysHeld,
@@ -18,17 +18,17 @@ internal enum Fault
     RegistrationChanges,
     ComparisonThrows,
 
-    /// <summary>A fault of the matrix: even without RedisLocking, the plainest request does not bring its value to the handler.</summary>
+    /// <summary>A bug in the matrix: even without RedisLocking, the value of the simplest request doesn't reach the handler.</summary>
     MatrixDoesNotReachHandler,
 }
 
-/// <summary>A broken invariant. <paramref name="Request"/> is null if the whole application breaks it.</summary>
+/// <summary>Represents a violated invariant. <paramref name="Request"/> is null if the violation concerns the whole application.</summary>
 internal sealed record Failure(Fault Fault, ApplicationCell Application, RequestCell? Request, string Details)
 {
     private IEnumerable<Enum> Coordinates =>
         Request?.Coordinates ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering];
 
-    /// <summary>One paragraph for each kind of failure, with the shortest example of each hosting.</summary>
+    /// <summary>Formats one paragraph for each kind of failure, with the shortest example for each hosting model.</summary>
     public static string Describe(IEnumerable<Failure> failures)
     {
         var kinds =
@@ -51,7 +51,7 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
         return text.ToString();
     }
 
-    /// <summary>The simplest request that fails on the same route explains the others.</summary>
+    /// <summary>Guesses the cause from the simplest request that fails on the same route.</summary>
     private string LikelyCause(IEnumerable<RequestCell> failed) => Request switch
     {
         null => "the application",
@@ -65,7 +65,7 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
         from line in $"{(object?)Request ?? Application}\n{Details}".Replace("\r\n", "\\r\\n").Split('\n')
         select $"      {(line.Length > 400 ? $"{line[..400]}…" : line)}\n");
 
-    /// <summary>The dimensions in which the failures have at most three values, because those point to the cause.</summary>
+    /// <summary>Lists the dimensions in which the failures have at most three values, because these point to the cause.</summary>
     private static string SharedCoordinates(IEnumerable<Failure> failures) => string.Join("; ",
         from coordinate in failures.SelectMany(one => one.Coordinates).Distinct()
         where coordinate is not Hosting

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace RedisLocking.Matrix.Tests.Oracle;
 
-/// <summary>Finds the entries of an OpenAPI document that a second document lacks or has changed.</summary>
+/// <summary>Finds the entries of an OpenAPI document that are missing or different in a second document.</summary>
 internal static class OpenApiLosses
 {
     public static IEnumerable<string> Find(JsonNode? before, JsonNode? after, string place = "") => (before, after) switch

@@ -3,7 +3,7 @@ using RedisLocking.Matrix.Tests.Cells;
 
 namespace RedisLocking.Matrix.Tests.Oracle;
 
-/// <summary>Collects what all applications did.</summary>
+/// <summary>Collects the results of all applications.</summary>
 internal sealed class Report
 {
     private readonly ConcurrentQueue<Failure> _failures = new();

@@ -1,12 +1,12 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>
-/// The source of a web application. It sends itself <c>POST /</c>, and sends it again while <c>Work.Run</c> runs. It has a process of its
-/// own, because the checks of the set-up look at all assemblies of a process.
+/// Contains the source of a web application that sends itself <c>POST /</c>, and sends it again while <c>Work.Run</c> is running. It runs in a
+/// separate process, because the startup checks inspect all loaded assemblies.
 /// </summary>
-/// <param name="Services">What follows <c>AddRedisLocking(…)</c>.</param>
+/// <param name="Services">The calls that follow <c>AddRedisLocking(…)</c>.</param>
 /// <param name="Pipeline">Statements that use <c>app</c>.</param>
-/// <param name="Types">Declarations.</param>
+/// <param name="Types">Additional type declarations.</param>
 internal sealed record Application(string Services = "", string Pipeline = "", string Types = "")
 {
     public string Provider { get; init; } = ".AddRedisLocking(args[0], options => options.OperationDeadline = TimeSpan.FromSeconds(20))";
@@ -14,10 +14,10 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     /// <summary>Statements that use <c>builder</c>, before the services are added.</summary>
     public string Builder { get; init; } = "";
 
-    /// <summary>Usings and attributes of the assembly.</summary>
+    /// <summary>Using directives and assembly attributes.</summary>
     public string Head { get; init; } = "";
 
-    /// <summary>A package that the application does not have.</summary>
+    /// <summary>A package that the application doesn't reference.</summary>
     public string? Without { get; init; }
 
     /// <summary>The name of the entry assembly.</summary>
@@ -36,7 +36,8 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
         using RedisLocking;
         {{Head}}
 
-        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--hostBuilder:reloadConfigOnChange=false"]);
+        var builder = WebApplication.CreateBuilder(
+            ["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--hostBuilder:reloadConfigOnChange=false"]);
         {{Builder}}
         builder.Services{{Provider}}{{Services}};
         string result;

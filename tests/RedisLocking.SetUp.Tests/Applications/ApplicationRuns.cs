@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>Compiles an application against the real packages, and runs it on a Redis of its own.</summary>
+/// <summary>Compiles an application against the real packages, and runs it with a dedicated Redis server.</summary>
 internal static class ApplicationRuns
 {
     public const string RanOnce = "first: 200, duplicate: 409, runs: 1";
@@ -28,7 +28,7 @@ internal static class ApplicationRuns
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
-    /// <summary>The id of each warning of our analyzers.</summary>
+    /// <summary>Returns the IDs of the warnings that the RedisLocking analyzers report.</summary>
     public static async Task<string[]> WarningsAsync(this Application application) =>
     [
         .. (await Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync())
@@ -36,7 +36,7 @@ internal static class ApplicationRuns
             .Select(diagnostic => diagnostic.Id),
     ];
 
-    /// <summary>Returns the log of the application, and its result in the last line.</summary>
+    /// <summary>Runs the application and returns its output. The last line contains the result.</summary>
     public static async Task<string> RunAsync(this Application application)
     {
         var folder = Directory.CreateTempSubdirectory("redislocking-set-up-").FullName;
@@ -44,12 +44,13 @@ internal static class ApplicationRuns
         {
             Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
             File.Copy(Path.ChangeExtension(Tests.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
-            foreach (var path in LibrariesOf(application).Select(library => library.FilePath!).Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
+            var paths = LibrariesOf(application).Select(library => library.FilePath!);
+            foreach (var path in paths.Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
                 File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);
 
             await using var redis = await RedisServer.StartAsync();
             await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, $"{application.Name}.dll"), redis.ConnectionString);
-            await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has ended");
+            await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has exited");
             return process.Log.Trim();
         }
         finally
@@ -58,7 +59,7 @@ internal static class ApplicationRuns
         }
     }
 
-    /// <summary>It runs once and logs nothing, and the compiler does not warn.</summary>
+    /// <summary>Asserts that the handler runs once, and that there are no log entries or analyzer warnings.</summary>
     public static async Task ShouldBeLockedAsync(this Application application)
     {
         (await application.RunAsync()).ShouldBe(RanOnce);

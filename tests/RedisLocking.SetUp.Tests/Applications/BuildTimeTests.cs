@@ -1,6 +1,6 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>The tool that writes an OpenAPI document during the build starts the application, which may not know its Redis yet.</summary>
+/// <summary>Tests build-time OpenAPI generation, which starts the application although Redis might not be configured.</summary>
 [Tier.System]
 public sealed class BuildTimeTests
 {
@@ -10,7 +10,8 @@ public sealed class BuildTimeTests
     [InlineData(".AddRedisLocking()", "")]
     [InlineData(".AddRedisLocking((string)null)", "app.UseIdempotency().UseLocking();")]
     public async Task It_needs_no_Redis(string provider, string pipeline) =>
-        (await new Application(".AddEndpointLocking()", pipeline + Endpoints) { Provider = provider, Name = "GetDocument.Insider" }.RunAsync()).ShouldStartWith("first: 200");
+        (await new Application(".AddEndpointLocking()", pipeline + Endpoints) { Provider = provider, Name = "GetDocument.Insider" }.RunAsync())
+            .ShouldStartWith("first: 200");
 
     [Fact]
     public Task The_application_itself_does() =>

@@ -1,6 +1,6 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>An endpoint runs under its attribute, or is refused with the line to add.</summary>
+/// <summary>Verifies that an endpoint's attribute is either enforced, or reported with the call to add.</summary>
 [Tier.System]
 public sealed class EndpointTests
 {
@@ -47,7 +47,8 @@ public sealed class EndpointTests
 
     [Fact]
     public async Task An_application_without_attributes_needs_no_package() =>
-        (await new Application(Pipeline: """app.MapPost("/", Work.Run);""") { Without = "RedisLocking.AspNetCore" }.RunAsync()).ShouldBe("first: 200, duplicate: 200, runs: 2");
+        (await new Application(Pipeline: """app.MapPost("/", Work.Run);""") { Without = "RedisLocking.AspNetCore" }.RunAsync())
+            .ShouldBe("first: 200, duplicate: 200, runs: 2");
 
     [Theory]
     [InlineData(".AddInMemoryLocking()")]
@@ -90,5 +91,6 @@ public sealed class EndpointTests
 
     [Fact]
     public Task A_declaration_for_other_places_hides_nothing() =>
-        new Application(Pipeline: Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]" }.ShouldNotStartAsync(Remedy);
+        new Application(Pipeline: Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]" }
+            .ShouldNotStartAsync(Remedy);
 }

@@ -1,6 +1,8 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>An application that reads <c>[Locked]</c> itself has no transactions by that, so its declaration does not cover <c>[Fenced]</c>.</summary>
+/// <summary>
+/// Verifies that <c>ReadsLockAttributes</c> doesn't cover <c>[Fenced]</c>, because code that acquires locks doesn't begin fenced transactions.
+/// </summary>
 [Tier.System]
 public sealed class FencedTests
 {
@@ -11,7 +13,8 @@ public sealed class FencedTests
         {
             public void CheckSetUp(IServiceProvider services) { }
             public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) { }
-            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) => throw new NotSupportedException();
+            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) =>
+                throw new NotSupportedException();
         }
         """;
 
@@ -20,7 +23,11 @@ public sealed class FencedTests
     [InlineData("RedisLocking.AspNetCore")]
     public async Task An_endpoint_without_the_adapter_stops_the_start(string? without)
     {
-        var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute) { Head = Declaration, Without = without };
+        var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute)
+        {
+            Head = Declaration,
+            Without = without,
+        };
 
         await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.AddRedisLocks().");
         (await application.WarningsAsync()).ShouldBe(["RL0010"]);

@@ -1,6 +1,6 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>A request of MediatR runs under its attribute, or is refused with the line to add.</summary>
+/// <summary>Verifies that a MediatR request's attribute is either enforced, or reported with the call to add.</summary>
 [Tier.System]
 public sealed class MediatRTests
 {
@@ -31,8 +31,10 @@ public sealed class MediatRTests
 
     [Fact]
     public Task An_application_that_removes_the_behavior_does_not_start() =>
-        (Shop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with { Head = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;" })
-            .ShouldNotStartAsync(Remedy);
+        (Shop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with
+        {
+            Head = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;",
+        }).ShouldNotStartAsync(Remedy);
 
     [Fact]
     public Task A_stream_is_refused_too() =>

@@ -1,10 +1,11 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>Attributes in frameworks that have no adapter.</summary>
+/// <summary>Tests attributes in frameworks that have no adapter.</summary>
 [Tier.System]
 public sealed class OtherFrameworkTests
 {
-    private const string FastEndpointsRemedy = "app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)))";
+    private const string FastEndpointsRemedy =
+        "app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)))";
 
     [Theory]
     [InlineData("""[Locked("a")]""")]
@@ -31,7 +32,9 @@ public sealed class OtherFrameworkTests
     }
 
     [Theory]
-    [InlineData("Services", """public class Pay : FastEndpoints.EndpointWithoutRequest { [Locked("a")] public override Task HandleAsync(CancellationToken ct) => Work.Run(); }""")]
+    [InlineData(
+        "Services",
+        """public class Pay : FastEndpoints.EndpointWithoutRequest { [Locked("a")] public override Task HandleAsync(CancellationToken ct) => Work.Run(); }""")]
     [InlineData("Messages", """[Locked("order:{Id}")] public record Pay(int Id) : Mediator.IRequest<int>;""")]
     [InlineData("Messages", """
         [Locked("order:{Id}")] public record Pay(int Id);

@@ -1,6 +1,6 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary><c>AddRedisLocks</c> is the only line that an application needs, and it lets no attribute without an effect pass.</summary>
+/// <summary>Verifies that <c>AddRedisLocks</c> is the only call that an application needs, and that it reports attributes that have no effect.</summary>
 [Tier.System]
 public sealed class RecommendedTests
 {
@@ -84,7 +84,7 @@ public sealed class RecommendedTests
 
         var output = await shop.RunAsync();
 
-        output.ShouldContain("Orders.PayAsync is [Locked], but the attribute takes no lock on a service.");
+        output.ShouldContain("Orders.PayAsync is [Locked], but the attribute has no effect on a service.");
         output.ShouldEndWith(ApplicationRuns.RanOnce);
     }
 

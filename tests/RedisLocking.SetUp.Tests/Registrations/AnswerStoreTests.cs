@@ -4,7 +4,7 @@ using RedisLocking.Testing;
 
 namespace RedisLocking.SetUp.Tests.Registrations;
 
-/// <summary>Answers that are committed to the application's store must also be read from it. No test here connects to Redis.</summary>
+/// <summary>Verifies that responses are read from the same idempotency store that they're committed to. These tests don't connect to Redis.</summary>
 [Tier.Unit]
 public sealed class AnswerStoreTests
 {

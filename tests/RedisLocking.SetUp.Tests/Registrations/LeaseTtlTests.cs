@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Registrations;
 
-/// <summary>A database limits an idle transaction by the TTL of its lease.</summary>
+/// <summary>Verifies that leases expose their TTL, which the database uses as the timeout of an idle transaction.</summary>
 [Tier.Redis]
 public sealed class LeaseTtlTests
 {
@@ -17,9 +17,12 @@ public sealed class LeaseTtlTests
     {
         await using var redis = provider == "redis" ? await RedisServer.StartAsync() : null;
         var services = new ServiceCollection();
-        _ = redis is not null ? services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = Patience.ForCall)
-            : provider == "memory" ? services.AddInMemoryLocking()
-            : services.AddTestLocking();
+        if (redis is not null)
+            services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = Patience.ForCall);
+        else if (provider == "memory")
+            services.AddInMemoryLocking();
+        else
+            services.AddTestLocking();
         await using var root = services.BuildServiceProvider();
         var locks = root.GetRequiredService<ILockProvider>();
 

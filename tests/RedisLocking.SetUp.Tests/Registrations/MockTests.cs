@@ -5,13 +5,14 @@ using NSubstitute;
 
 namespace RedisLocking.SetUp.Tests.Registrations;
 
-/// <summary>A test of an application sets up one method of a lock, and need not know which one <c>[Locked]</c> calls.</summary>
+/// <summary>Verifies that a test can mock either acquire method of a lock, without knowing which one <c>[Locked]</c> calls.</summary>
 [Tier.System]
 public sealed class MockTests
 {
     private readonly ILockLease _lease = Mock.Of<ILockLease>(lease => lease.Name == new LockName("a") && lease.Parts == Array.Empty<ILockLease>());
 
-    public static MatrixTheoryData<string, bool, int> Doubles => new(["NSubstitute", "Moq", "strict Moq", "strict FakeItEasy", "by hand"], [true, false], [0, 100]);
+    public static MatrixTheoryData<string, bool, int> Doubles =>
+        new(["NSubstitute", "Moq", "strict Moq", "strict FakeItEasy", "by hand"], [true, false], [0, 100]);
 
     [Theory]
     [MemberData(nameof(Doubles))]
@@ -41,7 +42,8 @@ public sealed class MockTests
     }
 
     [Fact]
-    public Task An_invented_lease_does_not_overrule_a_refusal() => Should.ThrowAsync<LockConflictException>(() => RunAsync(WithTry("FakeItEasy", null), wait: 0));
+    public Task An_invented_lease_does_not_overrule_a_refusal() =>
+        Should.ThrowAsync<LockConflictException>(() => RunAsync(WithTry("FakeItEasy", null), wait: 0));
 
     private static async Task<ILockLease?> RunAsync(IDistributedLock mock, int wait)
     {
@@ -53,7 +55,7 @@ public sealed class MockTests
         return await services.GetRequiredService<IMessageLocks>().RunAsync(new Pay(), _ => Task.FromResult(new LockLeaseAccessor().Lease));
     }
 
-#pragma warning disable CA2012 // A call that sets up a mock is not awaited.
+#pragma warning disable CA2012 // Calls that configure a mock aren't awaited.
     private static IDistributedLock WithTry(string library, ILockLease? lease) => Create(
         library,
         substitute => substitute.TryAcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(lease),
@@ -69,7 +71,8 @@ public sealed class MockTests
         new ByHand(() => throw new NotImplementedException(), acquire));
 #pragma warning restore CA2012
 
-    private static IDistributedLock Create(string library, Action<IDistributedLock> substitute, Action<Mock<IDistributedLock>> mock, Action<IDistributedLock> fake, ByHand byHand) =>
+    private static IDistributedLock Create(
+        string library, Action<IDistributedLock> substitute, Action<Mock<IDistributedLock>> mock, Action<IDistributedLock> fake, ByHand byHand) =>
         library switch
         {
             "NSubstitute" => SetUp(Substitute.For<IDistributedLock>(), substitute),

@@ -9,7 +9,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.SetUp.Tests.Registrations;
 
-/// <summary>The application's factory of a Redis client throws or blocks while Redis is missing. That does not stop the start.</summary>
+/// <summary>Verifies that the application starts even if its Redis client factory throws or blocks while Redis is unavailable.</summary>
 [Tier.Redis]
 public sealed class OwnClientTests : IAsyncLifetime
 {

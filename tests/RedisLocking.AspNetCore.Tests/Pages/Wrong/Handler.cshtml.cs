@@ -2,9 +2,9 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Tests.Pages.Wrong;
 
-#pragma warning disable RL0006, RL0007 // The application has to refuse it as well.
+#pragma warning disable RL0006, RL0007 // The startup check must also report this error.
 
-/// <summary>Wants its GET to be free by an attribute that cannot work there.</summary>
+/// <summary>An invalid page: <c>[DisableLocking]</c> has no effect on a handler method.</summary>
 [Locked("page")]
 public sealed class HandlerModel : PageModel
 {

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Tests.Pages.Wrong;
 
-/// <summary>Wants one of its methods to be idempotent by an attribute that cannot work there.</summary>
+/// <summary>An invalid page: <c>[Idempotent]</c> has no effect on a handler method.</summary>
 public sealed class RepeatedModel : PageModel
 {
     [Idempotent]

@@ -2,6 +2,6 @@ using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace RedisLocking.AspNetCore.Tests.Pages.Wrong;
 
-/// <summary>Its route has no parameter.</summary>
+/// <summary>An invalid page: its template refers to a route parameter that doesn't exist.</summary>
 [Locked("page:{route:id}")]
 public sealed class TemplateModel : PageModel;

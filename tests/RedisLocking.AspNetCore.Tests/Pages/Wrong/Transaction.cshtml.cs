@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Pages.Wrong;
 
-/// <summary>Wants one of its methods to be fenced by an attribute that cannot work there.</summary>
+/// <summary>An invalid page: <c>[Fenced]</c> has no effect on a handler method.</summary>
 public sealed class TransactionModel : PageModel
 {
     [Fenced]

@@ -14,7 +14,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>A lock that a request takes after binding serves it like any other.</summary>
+/// <summary>Verifies that a lock that's acquired after model binding behaves like one that's acquired before it.</summary>
 [Tier.Unit]
 public sealed class LateLockTests
 {

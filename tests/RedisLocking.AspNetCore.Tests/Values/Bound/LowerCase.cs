@@ -1,6 +1,6 @@
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>A model that changes its value, which only a look after binding can tell.</summary>
+/// <summary>A model that changes its value in a setter, so the final value is known only after model binding.</summary>
 public sealed class LowerCase
 {
     public string? Name { get; set => field = value?.ToLowerInvariant(); }

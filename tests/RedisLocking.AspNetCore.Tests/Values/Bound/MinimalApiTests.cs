@@ -12,7 +12,7 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>The filter that shows us the arguments of a minimal API changes nothing else.</summary>
+/// <summary>Verifies that the filter that checks the arguments of a minimal API has no other effect on it.</summary>
 [Tier.Unit]
 public sealed class MinimalApiTests
 {

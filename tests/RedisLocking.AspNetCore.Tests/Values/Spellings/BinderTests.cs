@@ -12,7 +12,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>The lock follows the handler's binder to other places and converters, or the start says that it cannot.</summary>
+/// <summary>Verifies that the lock name follows custom binders, converters, and alternative value sources, or that startup logs a warning.</summary>
 [Tier.Unit]
 public sealed class BinderTests
 {
@@ -99,7 +99,7 @@ public sealed class BinderTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/{id}", [Locked("{id}", "{query:mail|lower}")] (HttpRequest request) => { }));
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {id} of /{id}. Let the handler take the value as a parameter");
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {id} of /{id}. Add the value to the handler's parameters");
         app.Logs.Ours(LogLevel.Information).ShouldContain(line => line.Id == 28 && line.Text.Contains(": {query:mail|lower} of /{id}. "));
     }
 

@@ -5,24 +5,26 @@ using Microsoft.AspNetCore.Routing;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>What every handler calls with the value that it has got.</summary>
+/// <summary>Records the value that a handler received.</summary>
 public sealed class SeenValue
 {
     public object? Value { get; set; }
 
-    /// <summary>Runs once, inside of the next handler.</summary>
+    /// <summary>A callback that runs once, inside the next handler.</summary>
     public Func<Task>? Meanwhile { get; set; }
 
     public async Task NoteAsync(object? value)
     {
-        (Value, var meanwhile, Meanwhile) = (value, Meanwhile, null);
+        var meanwhile = Meanwhile;
+        Value = value;
+        Meanwhile = null;
         await (meanwhile?.Invoke() ?? Task.CompletedTask);
     }
 }
 
 public sealed record Holder<T>(T Value);
 
-/// <summary>An action for each source. <see cref="MapMinimal"/> has the same as a minimal API.</summary>
+/// <summary>Has an action for each value source. <see cref="MapMinimal"/> maps the equivalent minimal APIs.</summary>
 [Route("controller/[action]")]
 public sealed class SpelledController<T>(SeenValue seen) : ControllerBase
 {
@@ -49,7 +51,7 @@ public sealed class SpelledController<T>(SeenValue seen) : ControllerBase
         Map("form", [Locked("v:{form:value}")] ([FromForm] T value, SeenValue seen) => seen.NoteAsync(value));
         Map("body", [Locked("v:{body:value}")] (Holder<T> body, SeenValue seen) => seen.NoteAsync(body.Value));
 
-        // The analyzer of ASP.NET Core fails on a handler with a type parameter, so it must not see them.
+        // The ASP.NET Core analyzer fails on a handler with a type parameter, so pass the handlers as Delegate to hide them from it.
         void Map(string route, Delegate handler) => app.MapPost($"minimal/{route}", handler).DisableAntiforgery();
     }
 

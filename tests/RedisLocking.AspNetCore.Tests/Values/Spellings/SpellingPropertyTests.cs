@@ -30,10 +30,14 @@ public sealed partial class SpellingPropertyTests
         await using var app = await (Task<TestApp>)start.MakeGenericMethod(typeof(AllTypes).GetProperty(type)!.PropertyType).Invoke(null, [type])!;
         var dice = new Random(Seed);
         (string Kind, string Source)[] places =
-            [.. Sources.Select(source => ("minimal", source)), .. Sources.Select(source => ("controller", source)), ("page", "route"), ("page", "query"), ("page", "form")];
+        [
+            .. Sources.Select(source => ("minimal", source)),
+            .. Sources.Select(source => ("controller", source)),
+            ("page", "route"), ("page", "query"), ("page", "form"),
+        ];
         var seen = app.Services.GetRequiredService<SeenValue>();
 
-        // All places have one template, so the two requests of a pair may come from different ones.
+        // All endpoints produce the same lock names, so the two requests of a pair can go to different endpoints.
         List<(Sent Request, object Value)> valid = [];
         foreach (var (kind, source) in places.SelectMany(place => Enumerable.Repeat(place, SpellingsOfEach)))
         {
@@ -98,7 +102,8 @@ public sealed partial class SpellingPropertyTests
     {
         public async Task<HttpStatusCode> SendAsync(HttpClient http)
         {
-            var (path, escaped) = ($"{Kind}/{Source}", Uri.EscapeDataString(Text));
+            var path = $"{Kind}/{Source}";
+            var escaped = Uri.EscapeDataString(Text);
             using var request = new HttpRequestMessage(HttpMethod.Post, Source switch
             {
                 "route" => $"{path}/{escaped}",
@@ -120,8 +125,12 @@ public sealed partial class SpellingPropertyTests
 
     private sealed class OrderIdConverter : JsonConverter<OrderId>
     {
-        public override OrderId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.TokenType is JsonTokenType.Number ? new OrderId(reader.GetInt32()) : OrderId.TryParse(reader.GetString(), out var id) ? id : throw new JsonException();
+        public override OrderId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            if (reader.TokenType is JsonTokenType.Number)
+                return new OrderId(reader.GetInt32());
+            return OrderId.TryParse(reader.GetString(), out var id) ? id : throw new JsonException();
+        }
 
         public override void Write(Utf8JsonWriter writer, OrderId value, JsonSerializerOptions options) => writer.WriteNumberValue(value.Value);
     }

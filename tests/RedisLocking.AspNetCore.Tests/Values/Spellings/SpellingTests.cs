@@ -12,7 +12,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>The names themselves, which other processes and messages must agree on.</summary>
+/// <summary>Verifies the exact lock names, which must match across processes and between endpoints and messages.</summary>
 [Tier.Unit]
 public sealed class SpellingTests
 {
@@ -60,7 +60,8 @@ public sealed class SpellingTests
     [Fact]
     public async Task The_handler_gets_the_lease_of_one_lock_and_its_transaction_is_guarded_by_both()
     {
-        await using var app = await FencedApp.StartAsync(app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
+        await using var app = await FencedApp.StartAsync(
+            app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
 
         (await (await app.Http.PostAsync("07", null)).Content.ReadAsStringAsync()).ShouldBe("0");
         app.Database().Steps.ShouldBe("begin, guard 7+07, commit");

@@ -3,12 +3,12 @@ using System.Globalization;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>Ways to write a few values of each type. Only the binder decides which of them are valid, and which are equal.</summary>
+/// <summary>Generates different spellings of a few values of each type. Model binding determines which are valid and which are equal.</summary>
 internal static class Spellings
 {
     private static readonly Guid[] Ids = [new("5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11"), new("5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c12")];
 
-    /// <summary>By the name of the property of <see cref="AllTypes"/>.</summary>
+    /// <summary>The generators, keyed by the property name in <see cref="AllTypes"/>.</summary>
     public static readonly Dictionary<string, Func<Random, string>> ByType = new()
     {
         [nameof(AllTypes.Count)] = Whole,
@@ -33,10 +33,13 @@ internal static class Spellings
 
     private static string Whole(Random dice) => dice.Pick("", "", "", "0", "00", "+", "-", "0x", "#") + dice.Pick("0", "7", "10");
 
-    private static string Fraction(Random dice) => dice.Pick("", "", "0", "-") + dice.Pick("0", "0.0", "1.5", "1.50", "15e-1", "1000", "1,000", "0.00001", "1e-5");
+    private static string Fraction(Random dice) =>
+        dice.Pick("", "", "0", "-") + dice.Pick("0", "0.0", "1.5", "1.50", "15e-1", "1000", "1,000", "0.00001", "1e-5");
 
     private static string Moment(Random dice) =>
-        dice.Pick("2030-01-02T03:00:00Z", "2030-01-02T03:00Z", "2030-01-02T03:00:00.000Z", "2030-01-02T04:00:00Z", "2030-01-02T04:00:00.0Z", "2030-01-02T03:00:00.001Z");
+        dice.Pick(
+            "2030-01-02T03:00:00Z", "2030-01-02T03:00Z", "2030-01-02T03:00:00.000Z",
+            "2030-01-02T04:00:00Z", "2030-01-02T04:00:00.0Z", "2030-01-02T03:00:00.001Z");
 }
 
 public sealed class AllTypes
@@ -72,7 +75,7 @@ public sealed class AllTypes
     public object? Only() => typeof(AllTypes).GetProperties().Select(property => property.GetValue(this)).SingleOrDefault(value => value is not null);
 }
 
-/// <summary>A type of the application.</summary>
+/// <summary>A custom identifier type.</summary>
 public readonly record struct OrderId(int Value)
 {
     public static bool TryParse([NotNullWhen(true)] string? text, out OrderId id)
