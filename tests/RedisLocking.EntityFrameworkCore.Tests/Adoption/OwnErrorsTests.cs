@@ -24,7 +24,7 @@ public sealed class OwnErrorsTests
             (await site.PostAsync("/users", new SignUp("Ada"))).ShouldMatch($"^409 .*{Conflict}");
         using (site.Locks.Fail())
             (await site.PostAsync("/users", new SignUp("Ada"))).ShouldStartWith("503");
-        site.Log.Count("is answered with 503").ShouldBe(1);
+        site.Log.Count("failed with 503").ShouldBe(1);
     }
 
     [Fact]
