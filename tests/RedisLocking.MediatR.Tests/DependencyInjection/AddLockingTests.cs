@@ -26,7 +26,7 @@ public sealed class AddLockingTests : IAsyncDisposable
 
         var refused = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
 
-        refused.Message.ShouldBe($"The lock of request {typeof(PayWrongly).FullName}: {{OrderId}} asks for 'OrderId'; PayWrongly has the properties Id.");
+        refused.Message.ShouldBe($"The lock of request {typeof(PayWrongly).FullName}: {{OrderId}} refers to 'OrderId'; PayWrongly has the properties Id.");
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public sealed class AddLockingTests : IAsyncDisposable
     {
         _app.Handle<PayWrongly, string>(_ => "paid");
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new PayWrongly(1)))).Message.ShouldContain("asks for 'OrderId'");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new PayWrongly(1)))).Message.ShouldContain("asks for 'OrderId'");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new PayWrongly(1)))).Message.ShouldContain("refers to 'OrderId'");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new PayWrongly(1)))).Message.ShouldContain("refers to 'OrderId'");
     }
 
     [Fact]

@@ -32,10 +32,10 @@ public sealed class LockedRequestTests
     }
 
     [Theory]
-    [InlineData(typeof(UnknownProperty), "{Idd} asks for 'Idd'; UnknownProperty has the properties Id, User")]
-    [InlineData(typeof(WrongCase), "{id} asks for 'id'; WrongCase has the properties Id")]
-    [InlineData(typeof(UnknownNested), "{User.Mail} asks for 'Mail'; Uri has the properties")]
-    [InlineData(typeof(EmptySegment), "{User..Host} asks for ''")]
+    [InlineData(typeof(UnknownProperty), "{Idd} refers to 'Idd'; UnknownProperty has the properties Id, User")]
+    [InlineData(typeof(WrongCase), "{id} refers to 'id'; WrongCase has the properties Id")]
+    [InlineData(typeof(UnknownNested), "{User.Mail} refers to 'Mail'; Uri has the properties")]
+    [InlineData(typeof(EmptySegment), "{User..Host} refers to ''")]
     [InlineData(typeof(WriteOnly), "WriteOnly has no properties")]
     [InlineData(typeof(WithConstraint), "{id:int} has a route constraint or a format, which placeholders don't support. Write {Id}")]
     [InlineData(typeof(WithSource), "{body:Id} has the source 'body'; the values of a request are its properties, which have no source. Write {Id}")]

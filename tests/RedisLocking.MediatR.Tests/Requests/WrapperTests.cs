@@ -80,7 +80,7 @@ public sealed class WrapperTests : IAsyncDisposable
 
         var failure = await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync);
 
-        failure.Message.ShouldContain("Inner of [Locked] asks for 'Request'; Misnamed has the properties Command");
+        failure.Message.ShouldContain("Inner of [Locked] refers to 'Request'; Misnamed has the properties Command");
         failure.Message.ShouldContain("names, settings and [Fenced] belong on that message");
     }
 

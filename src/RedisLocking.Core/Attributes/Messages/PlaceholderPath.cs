@@ -51,7 +51,7 @@ internal sealed class PlaceholderPath
     /// <exception cref="LockedMessageException">The type has no such property.</exception>
     public static PropertyInfo Property(Type message, Type type, string name, string asker) =>
         Readable(type).FirstOrDefault(property => property.Name == name)
-        ?? throw new LockedMessageException(message, $"{asker} asks for '{name}'; {type.Name} has {Properties(type)}");
+        ?? throw new LockedMessageException(message, $"{asker} refers to '{name}'; {type.Name} has {Properties(type)}");
 
     public PlaceholderValue Read(object message)
     {
