@@ -44,10 +44,14 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
         _ => false,
     };
 
-    public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
+    // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
+    public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
     {
-        if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
-            HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+        var canStart = BeginAsync(context.HttpContext);
+        if (!canStart.IsCompletedSuccessfully)
+            return AwaitAndRunActionAsync(canStart, context.HttpContext, next);
+
+        return canStart.Result ? ReportCompletionAsync(context.HttpContext, next()) : Task.CompletedTask;
     }
 
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
@@ -56,6 +60,18 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     {
         if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
             HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+    }
+
+    private static async Task AwaitAndRunActionAsync(ValueTask<bool> canStart, HttpContext context, ActionExecutionDelegate next)
+    {
+        if (await canStart.ConfigureAwait(false))
+            await ReportCompletionAsync(context, next()).ConfigureAwait(false);
+    }
+
+    private static async Task ReportCompletionAsync(HttpContext context, Task<ActionExecutedContext> action)
+    {
+        var executed = await action.ConfigureAwait(false);
+        HalfAnswers.OnEnd(context, executed.Exception);
     }
 
     private static bool IsReported(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ShowsArguments>() is not null || endpoint.HasFilter(Filter);

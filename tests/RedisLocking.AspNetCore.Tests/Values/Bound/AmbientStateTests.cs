@@ -36,10 +36,26 @@ public sealed class AmbientStateTests
         app.Locks.Asked.Count.ShouldBe(acquisitions);
     }
 
+    [Fact]
+    public async Task A_lazy_result_of_an_idempotent_action_sees_the_ambient_state_of_the_action()
+    {
+        await using var app = await IdempotentApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<PaymentController>(services));
+
+        var response = await app.Http.PostAsync("pay", ["key"]).TextAsync();
+
+        response.ShouldBe("""["-handler"]""");
+    }
+
     private static IEnumerable<string> SetStateAndQuery()
     {
         HandlerState.Value = "handler";
         return Enumerable.Range(0, 1).Select(_ => $"{FilterState.Value}-{HandlerState.Value}");
+    }
+
+    public sealed class PaymentController : ControllerBase
+    {
+        [HttpPost("pay"), Idempotent]
+        public IActionResult Pay() => Ok(SetStateAndQuery());
     }
 
     public sealed class TenantController : Controller
