@@ -8,7 +8,9 @@ using RedisLocking.EntityFrameworkCore.Contexts;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Detects that a locked request adds, updates or removes an entity, so that its lock is held until the save even if it sends no command.</summary>
+/// <summary>
+/// Detects that a locked request attaches, adds, updates or removes an entity, so that its lock is held until the save even if it sends no command.
+/// </summary>
 [SuppressMessage("Usage", "EF1001", Justification = "The public events need a subscription before the context's first use, and allocate for each entity.")]
 internal sealed class PendingChangeListener : LocalViewListener
 {
@@ -20,9 +22,11 @@ internal sealed class PendingChangeListener : LocalViewListener
         if (fromQuery || RunningRequest.Innermost is null)
             return;
 
-        if (oldState == EntityState.Detached)
+        // EF Core raises no event when the handler later changes a property of an attached entity.
+        var isAttached = oldState == EntityState.Detached;
+        if (isAttached)
             ContextState.Find(entry.Context)?.Fence?.OnAttached(entry.Entity);
-        if (entry.EntityState is EntityState.Added or EntityState.Modified or EntityState.Deleted)
+        if (isAttached || entry.EntityState is EntityState.Added or EntityState.Modified or EntityState.Deleted)
             ContextState.Of(entry.Context).NoteUse();
     }
 }

@@ -57,6 +57,19 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     }
 
     [Fact]
+    public async Task Entity_that_is_attached_and_then_changed_holds_the_lock_until_it_is_saved()
+    {
+        Start();
+
+        await LockedAsync(() => Task.FromResult(Db.Attach(new Product { Id = Id, Stock = 100 }).Entity.Stock--));
+
+        (await IsFreeAsync()).ShouldBeFalse();
+        await Db.SaveChangesAsync();
+        (await IsFreeAsync()).ShouldBeTrue();
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
     public async Task Changes_from_before_the_lock_do_not_hold_it_if_the_handler_ignores_the_context()
     {
         Start();
