@@ -153,7 +153,10 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     {
         WarnOfOpenConnection(request);
         List<HeldLock> locks = [.. HeldLock.Of(request)];
-        var hasUnsaved = isOfScope && locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
+
+        // The transaction of an enclosing [Fenced] handler already guards the changes that a nested fenced request leaves.
+        var isStillGuarded = request.IsFenced && FencedHandlers.Covers(Context);
+        var hasUnsaved = isOfScope && locks.Count > 0 && !isStillGuarded && _tracked.NoteEnd(locks);
         if (hasUnsaved || hasTransaction || _transaction is { Local: null, IsOpen: true })
         {
             locks.ForEach(held => held.IsNeededLater = true);

@@ -160,6 +160,29 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
             "ModuleDb cannot write or begin a transaction inside a handler that is fenced with ShopDb");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Changes_that_a_fenced_handler_leaves_in_a_second_module_are_fenced_when_they_are_saved(bool hasNewerHolder)
+    {
+        StartModules(recordsOnAcquire: false);
+        FakeLease later = null!;
+        await LockedAsync(
+            async () =>
+            {
+                (await Module.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
+                later = Later;
+            },
+            new FencedSell(Id));
+        if (hasNewerHolder)
+            await BuyElsewhereAsync(later);
+
+        var failure = await Record.ExceptionAsync(() => Module.SaveChangesAsync());
+
+        (failure is LockLostException).ShouldBe(hasNewerHolder);
+        await StockShouldBeAsync(hasNewerHolder ? 99 : 90);
+    }
+
     private void StartModules(bool recordsOnAcquire) => Scope = Own(Build(new ServiceCollection()
         .AddSingleton<ILoggerFactory>(Log)
         .AddSingleton<TimeProvider>(Time)
