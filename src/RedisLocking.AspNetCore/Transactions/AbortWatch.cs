@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace RedisLocking.AspNetCore.Transactions;
 
-/// <summary>Notes whether the endpoint aborts its request. That cancels the same token as a client that hangs up.</summary>
+/// <summary>Detects that the endpoint has aborted its request. The cancellation token alone can't distinguish that from a client disconnect.</summary>
 internal sealed class AbortWatch : IHttpRequestLifetimeFeature, IDisposable
 {
     private readonly HttpContext _context;

@@ -6,26 +6,31 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Transactions;
 
-/// <summary>Checks the endpoints that have an <see cref="IFencedWork"/>, and gives them their transaction.</summary>
+/// <summary>Validates the endpoints that have <see cref="IFencedWork"/> metadata, and wraps them in their transaction.</summary>
 internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks locks, FencedRequests requests, IdempotentEndpoints? idempotency = null)
 {
     public static bool Includes(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
 
-    /// <summary>Finds the attribute on handler methods of pages. It has no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
+    /// <summary>
+    /// Returns an error for each Razor Pages handler method that has the attribute. It has no effect there, because ASP.NET Core selects the handler method
+    /// after all middleware has run.
+    /// </summary>
     public static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>
-        RazorPages.HandlersWith(endpoint, typeof(IFencedWork)).Select(static handler => $"{handler} cannot be [Fenced] by itself. Put the attribute on the page model.");
+        RazorPages.HandlersWith(endpoint, typeof(IFencedWork))
+            .Select(static handler => $"{handler} cannot be [Fenced] individually. Put the attribute on the page model.");
 
-    /// <summary>Returns what runs the endpoint in its transaction, or what refuses its requests if it has a mistake.</summary>
+    /// <summary>Returns a delegate that runs the endpoint in its transaction, or one that throws if the endpoint is misconfigured.</summary>
     public RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
     {
         if (FindMistake(endpoint) is { } mistake)
             return _ => throw new InvalidOperationException(mistake);
 
-        var fenced = new FencedEndpoint(endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointNames.GetMethodsAndRoute(endpoint), run);
+        var fenced = new FencedEndpoint(
+            endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointNames.GetMethodsAndRoute(endpoint), run);
         return context => requests.RunAsync(context, fenced);
     }
 
-    /// <summary>Returns null if the fenced endpoint can have its transaction.</summary>
+    /// <summary>Returns the configuration error of a fenced endpoint, or null if it's valid.</summary>
     public string? FindMistake(Endpoint endpoint)
     {
         try
@@ -46,21 +51,23 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         }
     }
 
-    // An endpoint that switches off the lock of its group has said that it needs none. The requests that it sends can still guard it.
+    // An endpoint that disables the lock of its group needs no lock itself. The requests that it sends can still guard its transaction.
     private static string? FindRuleBroken(Endpoint endpoint, LockPolicy? locked, IdempotencyPolicy? idempotent) => endpoint switch
     {
-        _ when endpoint.IsHubOrGrpc() => "it is [Fenced], but the status of a SignalR hub or a gRPC method does not say whether to commit; send a fenced request from it",
+        _ when endpoint.IsHubOrGrpc() =>
+            "it is [Fenced], but the status of a SignalR hub or a gRPC method does not indicate whether to commit; send a fenced request from it",
         _ when endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count() > 1 => FencingRules.TwoDatabases,
-        _ when !endpoint.Metadata.Any(static one => one is LockedAttribute or IdempotentAttribute) => "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]",
+        _ when !endpoint.Metadata.Any(static one => one is LockedAttribute or IdempotentAttribute) =>
+            "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]",
         _ when locked?.WhenUnavailable == WhenUnavailable.Proceed || idempotent?.WhenUnavailable == WhenUnavailable.Proceed => FencingRules.Proceeds,
         _ when locked?.CanGuard() is false && idempotent is null => FencingRules.ManyHolders,
         _ => null,
     };
 }
 
-/// <summary>An endpoint whose requests run in a transaction.</summary>
-/// <param name="Work">Begins the transaction.</param>
-/// <param name="Lock">Its lock, if it has one.</param>
-/// <param name="Route">For the log.</param>
-/// <param name="Run">Its filters and its handler.</param>
+/// <summary>Represents an endpoint whose requests run in a transaction.</summary>
+/// <param name="Work">The fencing implementation that begins the transaction.</param>
+/// <param name="Lock">The lock of the endpoint, if it has one.</param>
+/// <param name="Route">The route, used in log messages.</param>
+/// <param name="Run">The delegate that runs the endpoint's filters and handler.</param>
 internal sealed record FencedEndpoint(IFencedWork Work, EndpointLock? Lock, string Route, RequestDelegate Run);

@@ -8,18 +8,20 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
-/// Runs a request in its transaction, directly around the endpoint and so inside of its lock and its key. The answer is held back until
-/// the transaction has ended.
+/// Runs a request in its transaction. The transaction directly surrounds the endpoint, so it's inside the request's lock and idempotency key. The response is
+/// buffered until the transaction has ended.
 /// </summary>
 internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRequests> logger)
 {
-    // Twice the largest answer that can be kept.
+    // Twice the size of the largest response that can be stored.
     private const int MaxAnswerMiB = 32;
 
     public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
     {
         var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
-        var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease; // With the former names, it also guards against earlier releases.
+
+        // The request's lease includes the legacy lock names, so it also guards against instances of previous versions.
+        var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease;
         var mayBeLocked = lease is not null || feature is RunningRequest { MayGetLease: true };
         return mayBeLocked || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
             ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
@@ -31,7 +33,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
 
-        // The middleware of the lock has entered a request that has one.
+        // If the request has a lease, the locking middleware has already entered a RunningRequest for it.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
         using var abort = new AbortWatch(context);
         KeptAnswer answer;
@@ -44,7 +46,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             logger.TransactionFailed(endpoint.Route, failure);
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
             if (pending is not null)
-                pending.HoldBack(failure as LockUnavailableException); // Its middleware answers, and stores nothing.
+                pending.HoldBack(failure as LockUnavailableException); // The idempotency middleware responds, and stores nothing.
             else
                 await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? Rejection.UsualHint).ConfigureAwait(false);
             return;
@@ -60,16 +62,18 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         Task<KeptAnswer> RunAndCommitAsync() => CaptureAsync(context, endpoint, lease, pending, abort);
     }
 
-    private static async Task<KeptAnswer> CaptureAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending, AbortWatch abort)
+    private static async Task<KeptAnswer> CaptureAsync(
+        HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending, AbortWatch abort)
     {
         if (context.WebSockets.IsWebSocketRequest)
             RefuseStream();
 
-        // The lease of the key needs no row in the fence table beside that of a lock, because the answer is refused by its token.
+        // If a lock guards the transaction, the idempotency key's lease needs no fence row, because storing the response checks that lease's token.
         var (guard, other) = lease is not null && endpoint.Lock!.Policy.CanGuard() ? (lease, pending?.Lease) : (pending?.Lease, lease);
         var run = new FencedRun(endpoint.Work, context.RequestServices);
 
-        // The status decides about the commit, so a filter that swallows a failure must not be able to put a success on half an answer.
+        // The status code determines whether to commit. A filter that swallows an exception must therefore not be able to set a success status on a partial
+        // response.
         var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream, fixesHead: true);
         try
         {
@@ -92,7 +96,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             await endpoint.Run(context).ConfigureAwait(false);
             var answer = await captured.EndAsync().ConfigureAwait(false);
 
-            // A client that hangs up does not undo a handler that has succeeded. It never cancels the token of an idempotent request.
+            // A client disconnect doesn't roll back a handler that has succeeded. It also never cancels the cancellation token of an idempotent request.
             var stop = pending is not null || context.HasTimedOut() ? context.RequestAborted : CancellationToken.None;
             if (abort.IsAborted || stop.IsCancellationRequested)
                 throw new OperationCanceledException(stop);
@@ -112,10 +116,11 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         }
 
         void RefuseStream() => throw new InvalidOperationException(
-            $"The endpoint '{endpoint.Route}' is [Fenced], so its answer waits for the commit. It cannot be a stream, or larger than {MaxAnswerMiB} MiB. Send it from another endpoint.");
+            $"The endpoint '{endpoint.Route}' is [Fenced], so its response is buffered until the commit. "
+            + $"The response cannot be a stream, or larger than {MaxAnswerMiB} MiB. Send it from another endpoint.");
     }
 
-    // Many results return as if they were complete when they are cancelled. One that enumerates may have done half of the work by then.
+    // Many results return normally when they are canceled. A result that enumerates lazily might have done only part of the work by then.
     private static void ThrowIfCutOff(HttpContext context, KeptAnswer answer)
     {
         var hasHungUp = context.RequestAborted.IsCancellationRequested;
@@ -123,6 +128,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             return;
 
         context.RequestAborted.ThrowIfCancellationRequested();
-        throw new InvalidOperationException("The answer of a [Fenced] endpoint was cut off, perhaps by an exception that a filter swallowed. Nothing is committed.");
+        throw new InvalidOperationException(
+            "The response of a [Fenced] endpoint was cut off, possibly by an exception that a filter swallowed. Nothing is committed.");
     }
 }

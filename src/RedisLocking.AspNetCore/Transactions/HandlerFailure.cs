@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Mvc.Filters;
 namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
-/// Notes that the handler of a controller or a page, or a filter around it, has thrown. An exception filter may answer that with a
-/// redirect or a 200, and the half of the work must not be committed then.
+/// Records that a controller action, a page handler, or a filter around one has thrown. An exception filter might respond with a redirect or 200, but the
+/// partial work must not be committed.
 /// </summary>
 internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IExceptionFilter, IOrderedFilter
 {

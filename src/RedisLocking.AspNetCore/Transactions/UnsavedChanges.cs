@@ -5,8 +5,8 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
-/// Releases the locks that wait for a save which no middleware has made. The scope ends only after the response, so the client's next request
-/// could otherwise meet them.
+/// Releases the locks that are still waiting for a save after all middleware has run. The scope is disposed only after the response is sent, so the client's
+/// next request could otherwise find them held.
 /// </summary>
 internal static class UnsavedChanges
 {
@@ -18,7 +18,7 @@ internal static class UnsavedChanges
         }
         finally
         {
-            // A request that has used no service has no scope, and gets none.
+            // Read the feature directly, because HttpContext.RequestServices would create a scope for a request that has none.
             if (ApplicationTransactions.Of(context.Features.Get<IServiceProvidersFeature>()?.RequestServices) is { } transactions)
                 await transactions.ReleaseUnsavedAsync().ConfigureAwait(false);
         }

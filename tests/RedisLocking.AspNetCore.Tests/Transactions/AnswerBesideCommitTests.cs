@@ -8,7 +8,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>An idempotent endpoint that leaves the transaction to its message is reported, because its answer is not in the commit.</summary>
+/// <summary>
+/// Verifies that a warning is logged if an idempotent endpoint leaves the transaction to its message, because the response then isn't part of the commit.
+/// </summary>
 [Tier.Unit]
 public sealed class AnswerBesideCommitTests
 {
@@ -42,7 +44,8 @@ public sealed class AnswerBesideCommitTests
             var endpoint = app.MapPost("/", (HttpContext context, RecordedDatabase database) => reason switch
             {
                 "the message is not fenced" => SendAsync(context, new Notify()),
-                "the message stores the answer" => SendAsync(context, new Register(), () => context.KeepAnswerAsync(Results.Ok(), answer => database.KeepAsync(answer).AsTask())),
+                "the message stores the answer" =>
+                    SendAsync(context, new Register(), () => context.KeepAnswerAsync(Results.Ok(), answer => database.KeepAsync(answer).AsTask())),
                 "the answer is not kept" => SendAsync(context, new Register(), () => Task.FromResult(Results.StatusCode(503))),
                 _ => SendAsync(context, new Register()),
             }).RequireIdempotency(new IdempotencyPolicy { AtMostOnce = reason == "the policy is at most once" });
@@ -55,7 +58,7 @@ public sealed class AnswerBesideCommitTests
         app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
     }
 
-    // IMessageLocks comes with a provider. The application keeps its own locks.
+    // IMessageLocks is registered together with a provider. The test application's original provider is then added again, so that it remains in use.
     private static Task<TestApp> StartAsync(Action<WebApplication> map) => FencedApp.StartAsync(map, services =>
     {
         var locks = services.Single(service => service.ServiceType == typeof(ILockProvider));
@@ -63,7 +66,8 @@ public sealed class AnswerBesideCommitTests
     });
 
     private static Task<IResult> SendAsync(HttpContext context, object message, Func<Task<IResult>>? handler = null) =>
-        context.RequestServices.GetRequiredService<IMessageLocks>().RunAsync(message, context.RequestServices, _ => handler?.Invoke() ?? Task.FromResult(Results.Ok()));
+        context.RequestServices.GetRequiredService<IMessageLocks>()
+            .RunAsync(message, context.RequestServices, _ => handler?.Invoke() ?? Task.FromResult(Results.Ok()));
 
     [Locked("user"), Fenced]
     private sealed record Register;

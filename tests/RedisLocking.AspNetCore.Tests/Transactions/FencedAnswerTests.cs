@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>The answer of a fenced idempotent endpoint is in the commit of its data.</summary>
+/// <summary>Verifies that the response of a fenced idempotent endpoint is committed together with its data.</summary>
 [Tier.Unit]
 public sealed class FencedAnswerTests
 {

@@ -6,10 +6,13 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>Applications whose transactions and answers are in a <see cref="RecordedDatabase"/>.</summary>
+/// <summary>Starts applications whose transactions and stored responses are in a <see cref="RecordedDatabase"/>.</summary>
 internal static class FencedApp
 {
-    /// <summary>Starts it on Kestrel, which answers an exception with 500. <paramref name="withMiddleware"/> calls <c>UseIdempotency</c> and <c>UseLocking</c>.</summary>
+    /// <summary>
+    /// Starts the application on Kestrel, which returns 500 for an exception. If <paramref name="withMiddleware"/> is true, it calls <c>UseIdempotency</c>
+    /// and <c>UseLocking</c>.
+    /// </summary>
     public static Task<TestApp> StartAsync(Action<WebApplication> map, Action<IServiceCollection>? services = null, bool withMiddleware = false) =>
         TestApp.StartBareAsync(
             app =>
@@ -29,7 +32,7 @@ internal static class FencedApp
 
     public static RecordedDatabase Database(this TestApp app) => app.Services.GetRequiredService<RecordedDatabase>();
 
-    /// <summary>A handler that writes, and answers 201.</summary>
+    /// <summary>A handler that writes and returns 201.</summary>
     public static async Task<IResult> CreateAsync(RecordedDatabase database)
     {
         await database.StepAsync("write");

@@ -44,7 +44,8 @@ public sealed class FencedControllerTests
         using var kept = await app.Http.PostAsync("value", ["k"]);
         using var plain = await app.Http.PostAsync("value", []);
 
-        (kept.Headers.Location!.AbsolutePath, plain.Headers.Location!.AbsolutePath, await plain.Content.ReadAsStringAsync()).ShouldBe(("/result", "/result", Gold));
+        (kept.Headers.Location!.AbsolutePath, plain.Headers.Location!.AbsolutePath, await plain.Content.ReadAsStringAsync())
+            .ShouldBe(("/result", "/result", Gold));
         app.Database().Steps.ShouldBe("own, store");
     }
 

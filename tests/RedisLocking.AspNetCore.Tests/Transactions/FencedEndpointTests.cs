@@ -10,7 +10,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>What a fenced endpoint commits, and what its client sees.</summary>
+/// <summary>Tests what a fenced endpoint commits, and what its client receives.</summary>
 [Tier.Unit]
 public sealed class FencedEndpointTests
 {
@@ -61,7 +61,7 @@ public sealed class FencedEndpointTests
     [InlineData("guard a", "refusal", 503, "begin, guard a, rollback")]
     [InlineData("guard a", "mistake", 500, "begin, guard a, rollback")]
     [InlineData("write", "outage", 500, $"{Written}, rollback")]
-    [InlineData("commit", "outage", 500, $"{Written}, commit, rollback")] // It may have happened, so the client must not just repeat it.
+    [InlineData("commit", "outage", 500, $"{Written}, commit, rollback")] // The commit might have succeeded, so a retry isn't safe.
     [InlineData("commit", "serialization", 503, $"{Written}, commit, rollback")]
     public async Task A_failure_never_shows_the_success_of_the_handler(string step, string failure, int status, string steps)
     {
@@ -133,7 +133,7 @@ public sealed class FencedEndpointTests
         }));
 
         (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
-        refusal!.Message.ShouldContain("It cannot be a stream, or larger than 32 MiB");
+        refusal!.Message.ShouldContain("The response cannot be a stream, or larger than 32 MiB");
         app.Database().Steps.ShouldBe("begin, guard a, rollback");
     }
 
@@ -173,9 +173,10 @@ public sealed class FencedEndpointTests
         app.Database().Steps.ShouldBeEmpty();
     }
 
-    private static Task<TestApp> StartAsync() => FencedApp.StartAsync(app => app.MapPost("/", FencedApp.CreateAsync).RequireLock("a").WithMetadata(new FencedAttribute()));
+    private static Task<TestApp> StartAsync() =>
+        FencedApp.StartAsync(app => app.MapPost("/", FencedApp.CreateAsync).RequireLock("a").WithMetadata(new FencedAttribute()));
 
-    /// <summary>Tells when the server begins to send a response.</summary>
+    /// <summary>Invokes a callback when the web server starts to send a response.</summary>
     private sealed class OnStart(Action started) : IStartupFilter
     {
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use((context, rest) =>

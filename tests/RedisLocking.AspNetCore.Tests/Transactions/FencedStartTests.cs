@@ -10,7 +10,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>An endpoint that cannot have its transaction stops the start.</summary>
+/// <summary>Verifies that the application fails to start if a fenced endpoint can't have its transaction.</summary>
 [Tier.Unit]
 public sealed class FencedStartTests
 {
@@ -21,7 +21,8 @@ public sealed class FencedStartTests
         ["readers and the holders"] = app => app.MapPost("/", [Locked("a", Mode = LockMode.Read), Fenced] () => ""),
         ["of a semaphore"] = app => app.MapPost("/", [Locked("a", Permits = 2), Fenced] () => ""),
         ["WhenUnavailable.Proceed"] = app => app.MapPost("/", [Fenced] () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
-        ["without a guard"] = app => app.MapPost("/", [Fenced] () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
+        ["without a guard"] = app =>
+            app.MapPost("/", [Fenced] () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
         ["a SignalR hub"] = app => app.MapHub<Chat>("/chat"),
     };
 
@@ -36,7 +37,8 @@ public sealed class FencedStartTests
     [InlineData(false)]
     [InlineData(true)]
     public async Task The_database_checks_its_registration(bool withMiddleware) =>
-        (await RefusalAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => OtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
+        (await RefusalAsync(
+            app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => OtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
             .ShouldEndWith("cannot have its transaction. Register the database.");
 
     [Fact]
@@ -50,7 +52,8 @@ public sealed class FencedStartTests
 
     [Fact]
     public async Task The_attribute_on_the_handler_of_a_page_stops_the_start() =>
-        (await RefusalAsync(app => app.MapRazorPages(), OnlyPages.Add("/Wrong/Transaction"))).ShouldContain("TransactionModel.OnPost of the page '/Wrong/Transaction' cannot be [Fenced]");
+        (await RefusalAsync(app => app.MapRazorPages(), OnlyPages.Add("/Wrong/Transaction")))
+            .ShouldContain("TransactionModel.OnPost of the page '/Wrong/Transaction' cannot be [Fenced]");
 
     [Fact]
     public async Task A_class_passes_the_attribute_on_to_its_endpoint()
@@ -69,7 +72,8 @@ public sealed class FencedStartTests
             app.MapGet("/other", () => "");
             app.Use((context, next) =>
             {
-                context.SetEndpoint(new Endpoint(_ => Task.CompletedTask, new EndpointMetadataCollection(new LockedAttribute("a"), new FencedAttribute()), "own"));
+                context.SetEndpoint(
+                    new Endpoint(_ => Task.CompletedTask, new EndpointMetadataCollection(new LockedAttribute("a"), new FencedAttribute()), "own"));
                 return next(context);
             }).UseLocking();
         });
@@ -78,7 +82,8 @@ public sealed class FencedStartTests
         app.Locks.Granted.ShouldBeEmpty();
     }
 
-    private static void OtherStore(IServiceCollection services) => services.AddSingleton(provider => ((DirectedLocks)provider.GetRequiredService<ILockProvider>()).Answers);
+    private static void OtherStore(IServiceCollection services) =>
+        services.AddSingleton(provider => ((DirectedLocks)provider.GetRequiredService<ILockProvider>()).Answers);
 
     private static async Task<string> RefusalAsync(Action<WebApplication> map, Action<IServiceCollection> services, bool withMiddleware = false) =>
         (await Should.ThrowAsync<InvalidOperationException>(() => FencedApp.StartAsync(map, services, withMiddleware))).Message;

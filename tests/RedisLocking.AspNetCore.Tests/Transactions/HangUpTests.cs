@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>A fenced handler that has succeeded is committed, although its client has hung up.</summary>
+/// <summary>Verifies that a fenced handler that has succeeded is committed, even if its client has disconnected.</summary>
 [Tier.Unit]
 public sealed class HangUpTests
 {
@@ -76,7 +76,8 @@ public sealed class HangUpTests
 
     private static async Task<string> StepsAsync(TestApp app, CancellationTokenSource client)
     {
-        await ((Task)app.Http.PostAsync("", content: null, client.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)app.Http.PostAsync("", content: null, client.Token))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await app.Locks.ReleaseAsked.WithPatience();
         return app.Database().Steps;
     }

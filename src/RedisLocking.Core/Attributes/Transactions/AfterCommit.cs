@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>Gives work to the fenced transaction of the current flow.</summary>
+/// <summary>Defers work until the fenced transaction of the current async flow has committed.</summary>
 internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
 {
     private readonly ILogger? _logger = loggers?.CreateLogger("RedisLocking.AfterCommit");
@@ -12,7 +12,8 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     {
         ArgumentNullException.ThrowIfNull(work);
         var transaction = RunningRequest.TransactionOfFlow;
-        if (transaction?.IsJoined ?? (IsInScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true }))
+        var isApplicationManaged = transaction?.IsJoined ?? (IsInScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true });
+        if (isApplicationManaged)
         {
             throw new InvalidOperationException(
                 $"{nameof(IAfterCommit)} cannot wait for a transaction that the application has begun. "
@@ -22,7 +23,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         return transaction is null ? work() : transaction.LaterWork.AddAsync(() => RunOrLogAsync(work));
     }
 
-    // A scope that is complete commits only when it is disposed. Until then it hides its transaction.
+    // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet.
     private static bool IsInScope()
     {
         try
@@ -35,7 +36,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         }
     }
 
-    // The request has committed, so its caller must not be told that it has failed.
+    // The request has already committed, so a failure of the callback must not be reported to its caller.
     private async Task RunOrLogAsync(Func<Task> work)
     {
         try

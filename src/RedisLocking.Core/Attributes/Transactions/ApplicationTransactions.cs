@@ -5,8 +5,8 @@ using System.Transactions;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>
-/// The transactions that the application has begun around the locked requests of one scope of services. If a lock ended before such a
-/// commit, the next holder would not see the writes. This service is registered only if the transactions are to keep their locks.
+/// Tracks the application-managed transactions around the locked requests of one service scope. If a lock were released before such a transaction commits,
+/// the next holder wouldn't see its writes. This service is registered only if locks are to be held until the commit.
 /// </summary>
 internal abstract class ApplicationTransactions(TimeProvider time)
 {
@@ -14,7 +14,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
 
     private ImmutableList<KeptLeases> _noted = [];
 
-    /// <summary>The transaction of the current <see cref="TransactionScope"/>. Null if there is none, or if the scope is complete.</summary>
+    /// <summary>Gets the transaction of the current <see cref="TransactionScope"/>, or null if there is none or the scope is already completed.</summary>
     public static Transaction? Ambient
     {
         get
@@ -30,13 +30,13 @@ internal abstract class ApplicationTransactions(TimeProvider time)
         }
     }
 
-    /// <summary>Where a request that begins now leaves its leases. Null if no open transaction is known.</summary>
+    /// <summary>Gets the collection to which a completing request transfers its leases, or null if no open transaction is known.</summary>
     public KeptLeases? Kept => Noted().LastOrDefault(kept => !kept.IsForSave) ?? KeptByScope;
 
-    /// <summary>The leases that the current <see cref="TransactionScope"/> keeps. Null if there is none.</summary>
+    /// <summary>Gets the leases whose release is deferred until the current <see cref="TransactionScope"/> ends, or null if there is no scope.</summary>
     public static KeptLeases? KeptByScope => Ambient is { } ambient ? KeptBy(ambient) : null;
 
-    /// <summary>Where it finds the leases of earlier requests.</summary>
+    /// <summary>Gets the collections from which a request can borrow the leases of previous requests.</summary>
     public KeptLeases[] Lenders => [.. KeptByScope is { } ambient ? Noted().Append(ambient).Distinct() : Noted()];
 
     public TimeProvider Time => time;
@@ -47,21 +47,22 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
     /// <summary>
-    /// Call it in the flow of a request that has got a lease, before its handler. It throws if the lease may not work in an open transaction.
+    /// Call this in the async flow of a request that has acquired a lease, before its handler runs. It throws if the lease is rejected in an open
+    /// transaction.
     /// </summary>
     public abstract void NoteStart(RunningRequest request);
 
     /// <summary>Call this after <see cref="NoteStart"/> and before the handler, for work that accesses the database.</summary>
     public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
 
-    /// <summary>Notes where a request has left its lease, so that later requests for its lock borrow it.</summary>
+    /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
     public void Note(KeptLeases kept) =>
         ImmutableInterlocked.Update(ref _noted, static (noted, added) => noted.RemoveAll(other => other == added || other.HasEnded).Add(added), kept);
 
-    /// <summary>Call it when no code will save any more, although the scope goes on.</summary>
+    /// <summary>Releases the leases that are waiting for a save. Call this when no code will save anymore, even though the scope isn't disposed yet.</summary>
     public Task ReleaseUnsavedAsync() => Task.WhenAll(Noted().Where(kept => kept.IsForSave).Select(kept => kept.ReleaseAsync()));
 
-    /// <summary>Returns where leases wait for a save. They wait only so long, because a scope may last for hours and never save.</summary>
+    /// <summary>Creates a collection for leases that wait for a save. The wait is limited, because a scope can last for hours without saving.</summary>
     public KeptLeases KeepForSave(TimeSpan limit)
     {
         var kept = KeptLeases.ForSave(time, limit);
@@ -89,7 +90,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
         var kept = KeptByAmbient.GetOrAdd(ambient, added);
         if (kept == added)
         {
-            // The event is raised under a lock of the transaction, so it does not wait for the store.
+            // Don't wait for the release, because the event is raised while the transaction holds an internal lock.
             ambient.TransactionCompleted += (sender, completed) =>
             {
                 KeptByAmbient.TryRemove(ambient, out _);

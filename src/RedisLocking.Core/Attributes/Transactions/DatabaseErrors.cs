@@ -3,9 +3,14 @@ using System.Net.Sockets;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>Classifies the exceptions of database drivers. <c>RedisLocking.Fencing</c> does not depend on the core, and has the same rule in <c>SqlSession</c>.</summary>
+/// <summary>
+/// Classifies the exceptions of database drivers. <c>SqlSession</c> duplicates this rule, because <c>RedisLocking.Fencing</c> doesn't depend on the core
+/// package.
+/// </summary>
 internal static class DatabaseErrors
 {
-    /// <summary>Whether the database did not answer, or answered with an error. Drivers do not wrap all errors of the network.</summary>
+    /// <summary>
+    /// Returns whether the database didn't respond or returned an error. Drivers don't wrap all network errors in a <see cref="DbException"/>.
+    /// </summary>
     public static bool IsOutage(Exception failure) => failure is DbException or SocketException or IOException or TimeoutException;
 }

@@ -3,23 +3,25 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>Runs the handler of a fenced endpoint or message in a new transaction.</summary>
-/// <param name="work">Begins the transaction.</param>
-/// <param name="scope">The services of the handler.</param>
-/// <param name="outer">The open transaction of another database in the same scope.</param>
+/// <param name="work">The fencing implementation that begins the transaction.</param>
+/// <param name="scope">The service scope of the handler.</param>
+/// <param name="outer">The open transaction on another database in the same scope, if any.</param>
 internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTransaction? outer = null)
 {
-    // The handler is a request inside the fenced one, so that the code of the work before and after it does not see the transaction.
+    // The handler runs as a nested request, so that the code of IFencedWork before and after the handler doesn't see the transaction.
     private RunningRequest? _handler;
 
     private OpenTransaction? Transaction => _handler?.Transaction;
 
-    /// <summary>Begins and guards the transaction, and calls the handler. It is rolled back unless the handler calls <see cref="CommitAsync"/>.</summary>
-    /// <param name="guard">The lease that guards it. Null if only nested requests do.</param>
+    /// <summary>
+    /// Begins and guards the transaction, and calls the handler. The transaction is rolled back unless the handler calls <see cref="CommitAsync"/>.
+    /// </summary>
+    /// <param name="guard">The lease that guards the transaction, or null if only nested requests guard it.</param>
     /// <param name="other">Another lease, whose loss also prevents the commit.</param>
     /// <param name="handler">The handler.</param>
-    /// <param name="cancellationToken">Cancels the begin and the guard.</param>
-    /// <exception cref="LockLostException">Nothing is committed.</exception>
-    /// <exception cref="LockUnavailableException">The database failed, and the request may be repeated.</exception>
+    /// <param name="cancellationToken">A token that cancels the start of the transaction and the guard.</param>
+    /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>
+    /// <exception cref="LockUnavailableException">The database failed, and the request can be retried.</exception>
     public async Task<TResult> RunAsync<TResult>(ILockLease? guard, ILockLease? other, Func<Task<TResult>> handler, CancellationToken cancellationToken)
     {
         if (guard is not null)
@@ -35,13 +37,14 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
         catch (Exception failure) when (Transaction?.FindLossBehind(failure) is { } lost)
         {
-            throw new LockLostException(lost.Name, $"The lease of lock '{lost.Name}' was lost while its request was handled. Nothing is committed.", failure);
+            throw new LockLostException(
+                lost.Name, $"The lease of lock '{lost.Name}' was lost while its request was handled. Nothing is committed.", failure);
         }
         finally
         {
             if (Transaction is { } ended)
             {
-                // The handler ends last, so that a task which has outlived it meets neither the transaction nor its locks.
+                // The handler's request completes last, so that a task that outlives the handler encounters neither the transaction nor its locks.
                 await _handler!.RunAsync(() => outer is null ? ended.Kept.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
                 await ended.LaterWork.EndAsync(ended.HasCommitted).ConfigureAwait(false);
             }
@@ -78,7 +81,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         await Transaction!.CommitAsync(answer, cancellationToken).ConfigureAwait(false);
     }
 
-    // A second transaction with the same guard would wait for the first, which waits for it.
+    // A second transaction with the same guard would deadlock: it would wait for the first one, which is waiting for it.
     private void ThrowIfGuardsOtherScope(ILockLease lease)
     {
         foreach (var request in RunningRequest.OfFlow())

@@ -1,13 +1,15 @@
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>An <see cref="IFencedTransaction"/> that a handler could commit too early, because it can reach the driver's transaction.</summary>
+/// <summary>
+/// Represents an <see cref="IFencedTransaction"/> that a handler could commit prematurely, because the handler can access the underlying transaction.
+/// </summary>
 internal interface IAnswerMarker
 {
     /// <summary>
-    /// Writes in the transaction, before the handler, that the outcome of the request is unknown. A commit that comes too early stores this mark,
-    /// so that no repeated request runs again. The regular commit replaces or removes it.
+    /// Writes an "outcome unknown" response in the transaction before the handler runs. A premature commit stores that response, so that a duplicate request
+    /// doesn't run again. The regular commit replaces or removes it.
     /// </summary>
-    /// <exception cref="LockLostException">A later request with the same key has begun.</exception>
-    /// <exception cref="InvalidOperationException">The transaction is not in the database that repeated requests read.</exception>
+    /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
+    /// <exception cref="InvalidOperationException">The transaction isn't in the database that duplicate requests read.</exception>
     Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken);
 }

@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>An <see cref="IFencedTransaction"/> that may be a part of a transaction of the application.</summary>
+/// <summary>Represents an <see cref="IFencedTransaction"/> that can be part of an application-managed transaction.</summary>
 internal interface IJoinsTransactions
 {
-    /// <summary>Whether the application commits later.</summary>
+    /// <summary>Gets whether the transaction has joined one that the application commits later.</summary>
     bool IsJoined { get; }
 }

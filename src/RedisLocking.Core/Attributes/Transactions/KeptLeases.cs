@@ -5,10 +5,10 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>
-/// The leases of requests whose writes are not committed yet. They stay held until then, because the next holder would not see the writes
-/// before. A later request for the same lock borrows the lease.
+/// Defers the release of leases whose requests have completed before their writes are committed, because the next holder wouldn't see those writes. A later
+/// request for the same lock borrows the lease.
 /// </summary>
-/// <remarks>It is thread-safe, because the requests in a transaction of the application do not take turns.</remarks>
+/// <remarks>This class is thread-safe, because the requests in an application-managed transaction can run concurrently.</remarks>
 internal sealed class KeptLeases
 {
     private readonly Lock _gate = new();
@@ -18,15 +18,18 @@ internal sealed class KeptLeases
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Whether the leases wait for a save, and not for a transaction.</summary>
+    /// <summary>Gets whether the leases are waiting for a save rather than for a transaction.</summary>
     public bool IsForSave => _limit is not null;
 
     public bool IsLent => Any(static kept => !kept.IsFree);
 
-    /// <summary>Whether it has a lease that no request uses any more.</summary>
+    /// <summary>Gets whether the collection has a lease that no request is using.</summary>
     public bool HasFreeLease => Any(static kept => kept.IsFree);
 
-    /// <summary>Gets the leases at the end, unless it has ended too. A save can come after a transaction, and a transaction after a save.</summary>
+    /// <summary>
+    /// Gets or sets the collection that inherits the leases when this one ends, unless it has also ended. A save can follow a transaction, and a transaction
+    /// can follow a save.
+    /// </summary>
     public KeptLeases? Heir { get; set; }
 
     public static KeptLeases ForSave(TimeProvider time, TimeSpan limit)
@@ -37,7 +40,7 @@ internal sealed class KeptLeases
         return kept;
     }
 
-    /// <summary>Takes over the locks that a request has acquired itself. Returns the lease that the request releases in place of its own.</summary>
+    /// <summary>Takes ownership of the locks that a request has acquired. Returns the lease that the request releases instead of its original one.</summary>
     public ILockLease TakeOver(ILockLease lease, LockPolicy policy) => lease switch
     {
         SharedLease => lease,
@@ -45,7 +48,7 @@ internal sealed class KeptLeases
         _ => Keep(lease, policy),
     };
 
-    /// <summary>Takes over the lease of a single lock, and lends it to the request that has acquired it.</summary>
+    /// <summary>Takes ownership of the lease of a single lock, and lends it to the request that acquired it.</summary>
     public ILockLease Keep(ILockLease single, LockPolicy policy)
     {
         lock (_gate)
@@ -57,8 +60,10 @@ internal sealed class KeptLeases
         }
     }
 
-    /// <summary>Returns null if the request must acquire the lock. A lease that it would wait for is released first.</summary>
-    /// <remarks>A lease with a MinHold is never lent, because each request must count against the rate.</remarks>
+    /// <summary>
+    /// Borrows a lease, or returns null if the request must acquire the lock. A deferred lease that would block that acquisition is released first.
+    /// </summary>
+    /// <remarks>A lease with a <c>MinHold</c> is never lent, because each request must count toward the rate limit.</remarks>
     public async ValueTask<ILockLease?> TryBorrowAsync(LockName name, LockPolicy policy)
     {
         var wanted = LockAccess.From(policy);
@@ -80,20 +85,24 @@ internal sealed class KeptLeases
         static bool HasMinHold(LockAccess access) => access.MinHold > TimeSpan.Zero;
     }
 
-    /// <summary>Shows the leases to the rules against deadlocks, until the calling <c>async</c> method returns.</summary>
+    /// <summary>Makes the leases visible to deadlock detection until the calling <c>async</c> method returns.</summary>
     public void LendToFlow()
     {
         lock (_gate)
             _kept.ForEach(static kept => FlowLeases.AddToFlow(kept.Lease));
     }
 
-    /// <summary>Call it when the transaction has ended. A lease that is still borrowed is released when it is given back.</summary>
+    /// <summary>
+    /// Releases the leases, or passes them to the <see cref="Heir"/>. Call this when the transaction has ended. A borrowed lease is released when it's
+    /// returned.
+    /// </summary>
     public Task ReleaseAsync()
     {
         Kept[] all;
         lock (_gate)
         {
-            (all, _hasEnded) = ([.. _kept], true);
+            all = [.. _kept];
+            _hasEnded = true;
             _kept.Clear();
         }
 

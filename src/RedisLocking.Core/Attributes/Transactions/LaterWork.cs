@@ -1,12 +1,15 @@
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>The work that waits for the commit of one fenced transaction.</summary>
+/// <summary>Holds the callbacks that wait for the commit of one fenced transaction.</summary>
 internal sealed class LaterWork
 {
     private readonly List<Func<Task>> _waiting = [];
     private bool? _hasCommitted;
 
-    /// <summary>A task that the handler has not awaited may come after the end, and gets the same outcome.</summary>
+    /// <summary>
+    /// Adds a callback. If a task that the handler hasn't awaited adds one after the transaction has ended, it runs immediately after a commit, and is
+    /// discarded after a rollback.
+    /// </summary>
     public Task AddAsync(Func<Task> work)
     {
         lock (_waiting)
@@ -20,7 +23,7 @@ internal sealed class LaterWork
         return work();
     }
 
-    /// <summary>Runs the work in its order, or drops it.</summary>
+    /// <summary>Runs the callbacks in order if the transaction has committed, and otherwise discards them.</summary>
     public async Task EndAsync(bool hasCommitted)
     {
         lock (_waiting)

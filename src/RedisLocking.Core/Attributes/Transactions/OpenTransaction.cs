@@ -4,14 +4,14 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>The transaction of a fenced endpoint or message. It knows the leases that it depends on, and commits only if none is lost.</summary>
+/// <summary>Represents the transaction of a fenced endpoint or message. It commits only if none of the leases that it depends on is lost.</summary>
 internal sealed class OpenTransaction
 {
     private readonly IFencedWork _work;
     private readonly IFencedTransaction _database;
     private readonly OpenTransaction? _outer;
     private readonly List<ILockLease> _leases = [];
-    private volatile ILockLease[] _guards = []; // Requests of other scopes read it.
+    private volatile ILockLease[] _guards = []; // Volatile, because requests in other scopes read it.
     private Exception? _failure;
     private bool _isCommitSent;
 
@@ -26,7 +26,7 @@ internal sealed class OpenTransaction
 
     public IServiceProvider Scope { get; }
 
-    /// <summary>The leases of nested requests. The transactions of one scope share them, and the outermost releases them.</summary>
+    /// <summary>Gets the leases of nested requests. All transactions of one scope share them, and the outermost transaction releases them.</summary>
     public KeptLeases Kept { get; }
 
     public LaterWork LaterWork { get; } = new();
@@ -39,12 +39,12 @@ internal sealed class OpenTransaction
     public static LockUnavailableException Unavailable(ILockLease lease, Exception failure) =>
         new(lease.Name, $"The transaction under lock '{lease.Name}' failed in its database: {failure.Message}", failure);
 
-    /// <summary>Returns this transaction or one around it, if it belongs to that work.</summary>
+    /// <summary>Returns this transaction or an enclosing one if it belongs to the given fencing implementation, and otherwise null.</summary>
     public OpenTransaction? Find(IFencedWork work) => _work.Equals(work) ? this : _outer?.Find(work);
 
     public bool IsGuardedBy(ILockLease single) => Array.Exists(_guards, guard => guard.Name == single.Name && guard.LeaseId == single.LeaseId);
 
-    /// <summary>Makes this transaction, and those around it, depend on the lease of a nested request.</summary>
+    /// <summary>Makes this transaction and all enclosing ones depend on the lease of a nested request.</summary>
     /// <inheritdoc cref="DependOnAsync"/>
     public async Task NestAsync(ILockLease lease, bool guards, CancellationToken cancellationToken)
     {
@@ -53,10 +53,10 @@ internal sealed class OpenTransaction
         await DependOnAsync(lease, guards, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Prevents the commit if the lease is lost before it.</summary>
+    /// <summary>Makes the commit fail if the lease is lost before it.</summary>
     /// <param name="lease">The lease.</param>
-    /// <param name="guards">Whether the database checks its token too.</param>
-    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the lock.</param>
+    /// <param name="guards">Whether the database also checks the lease's fencing token.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
     public async Task DependOnAsync(ILockLease lease, bool guards, CancellationToken cancellationToken)
     {
         ThrowIfFailed();
@@ -90,7 +90,10 @@ internal sealed class OpenTransaction
         }
     }
 
-    /// <summary>Runs the handler of a fenced request. What it has written cannot be rolled back alone, so its exception prevents the commit, even if it is caught.</summary>
+    /// <summary>
+    /// Runs the handler of a nested fenced request. Its writes can't be rolled back separately, so an exception from it prevents the commit, even if it's
+    /// caught.
+    /// </summary>
     public async Task<TResult> JoinAsync<TResult>(Func<Task<TResult>> work)
     {
         try
@@ -107,9 +110,9 @@ internal sealed class OpenTransaction
     /// <summary>Prevents the commit, because a part of the work has failed.</summary>
     public void Fail(Exception failure) => _failure ??= failure;
 
-    /// <summary>Writes the answer, if there is one, and commits.</summary>
-    /// <exception cref="LockLostException">Nothing is committed.</exception>
-    /// <exception cref="LockUnavailableException">Nothing is committed, or the answer tells a repeated request what is.</exception>
+    /// <summary>Writes the stored response, if there is one, and commits.</summary>
+    /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>
+    /// <exception cref="LockUnavailableException">The database failed. Either nothing is committed, or a retry finds the stored response.</exception>
     public async Task CommitAsync(AnswerToKeep? answer, CancellationToken cancellationToken)
     {
         ThrowIfFailed();
@@ -139,12 +142,13 @@ internal sealed class OpenTransaction
     }
 
     /// <summary>
-    /// Returns the lost lease that explains a failure, or null. A database ends the transaction of a paused holder, which then fails with any
-    /// exception of its driver.
+    /// Returns the lost lease that explains a failure, or null. The database terminates the transaction of a paused holder, which can then fail with any
+    /// driver exception.
     /// </summary>
     public ILockLease? FindLossBehind(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLost();
 
-    // A commit without a reply may have happened. SQLSTATE class 40 says that it has not, except for "completion unknown".
+    // A commit without a reply might have succeeded, so a retry is safe only if it would find the stored response. SQLSTATE class 40 indicates a rollback,
+    // except for 40002 (constraint violation) and 40003 (completion unknown).
     private static bool MayRepeat(Exception failure, AnswerToKeep? answer) =>
         failure is DbException { SqlState: ['4', '0', ..] and not ("40002" or "40003") }
         || (answer is not null && failure is not DbException { IsTransient: false });

@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Attributes.Transactions;
 
-// How code finds the requests that it runs in.
+// Lets code find the requests that it runs in, through the async flow.
 internal partial class RunningRequest
 {
     private static readonly AsyncLocal<RunningRequest?> Current = new();
@@ -10,36 +10,41 @@ internal partial class RunningRequest
     private bool _hasStarted;
     private volatile bool _hasEnded;
 
-    /// <summary>The innermost request of the current flow that has a lock or a fence.</summary>
+    /// <summary>Gets the innermost request of the current async flow that has a lock or a fence.</summary>
     public static RunningRequest? Innermost => Find(IsProtected);
 
-    /// <summary>The next such request around this one.</summary>
+    /// <summary>Gets the nearest enclosing request that has a lock or a fence.</summary>
     public RunningRequest? Around => FindFrom(_around, IsProtected);
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>All requests of the current flow, the innermost first.</summary>
+    /// <summary>Returns all running requests of the current async flow, starting with the innermost.</summary>
     public static IEnumerable<RunningRequest> OfFlow()
     {
         for (var request = Running(Current.Value); request is not null; request = Running(request._around))
             yield return request;
     }
 
-    /// <summary>The first of <see cref="OfFlow"/> that matches. It allocates nothing.</summary>
+    /// <summary>Returns the first request of <see cref="OfFlow"/> that matches, without allocating.</summary>
     public static RunningRequest? Find(Func<RunningRequest, bool> matches) => FindFrom(Current.Value, matches);
 
-    /// <summary>Lets the calling <c>async</c> method, and the tasks that it starts, run in this request. The result hides the lease again.</summary>
+    /// <summary>
+    /// Makes this the current request for the calling <c>async</c> method and the tasks that it starts. Disposing the result hides the lease from
+    /// <see cref="LockLeaseAccessor"/> again.
+    /// </summary>
     public IDisposable? Enter()
     {
-        if (Running(Current.Value) is var around && around != this)
+        var around = Running(Current.Value);
+        if (around != this)
             _around = around;
         Current.Value = this;
-        if (!Interlocked.Exchange(ref _hasStarted, true) && Lease is not null)
+        var isFirstEntry = !Interlocked.Exchange(ref _hasStarted, true);
+        if (isFirstEntry && Lease is not null)
             Transactions?.NoteStart(this);
         return Policy is null ? null : Accessor.Follow(() => (LeaseOfHandler, Parts));
     }
 
-    // The one rule for a task that outlives its request: it belongs to the next request around that one which still runs, or to none.
+    // A task that outlives its request belongs to the nearest enclosing request that is still running, or to none.
     private static RunningRequest? Running(RunningRequest? request)
     {
         while (request is { _hasEnded: true })

@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-// A request in a fenced transaction. The locked requests that it sends take turns, because they share one connection. Its end takes a turn
-// too, so nothing is committed or released under a request that still runs.
+// The state of a request inside a fenced transaction. The locked requests that it sends take turns, because they share one connection. Its own completion
+// also takes a turn, so that nothing is committed or released while a nested request is still running.
 [SuppressMessage("Design", "CA1001", Justification = "Tasks that outlive the request still use the semaphore, which has no wait handle.")]
 internal partial class RunningRequest
 {
@@ -11,7 +11,7 @@ internal partial class RunningRequest
     private Task? _lastTurn;
     private RunningRequest? _sender;
 
-    /// <summary>The innermost fenced transaction of the current flow, or null.</summary>
+    /// <summary>Gets the innermost fenced transaction of the current async flow, or null.</summary>
     public static OpenTransaction? TransactionOfFlow => Find(static request => request.Transaction is not null)?.Transaction;
 
     /// <summary>Whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
@@ -20,14 +20,18 @@ internal partial class RunningRequest
     /// <summary>The fenced transaction that the request runs in. Null if there is none.</summary>
     public OpenTransaction? Transaction { get; private set; }
 
-    /// <summary>What the package of the database knows of the transaction that it has begun for this request. Null after it.</summary>
+    /// <summary>Gets or sets the database package's state for the transaction that it has begun for this request. It's null after that transaction.</summary>
     public object? DatabaseState { get; set; }
 
-    /// <summary>The type of the first fenced message that has committed during the request. That commit cannot contain the request's answer.</summary>
+    /// <summary>
+    /// Gets or sets the type of the first fenced message that has committed during the request. That commit can't contain the request's stored response.
+    /// </summary>
     public Type? CommittedMessage { get; set; }
 
-    /// <summary>Waits until a message may use the transaction around it. Returns its sender, or null if there is no transaction.</summary>
-    /// <param name="scope">The services of the message. Another scope has another connection. Null counts as the same scope.</param>
+    /// <summary>
+    /// Waits until a message can use the enclosing transaction. Returns the request that sent the message, or null if there is no transaction.
+    /// </summary>
+    /// <param name="scope">The service scope of the message, or null to assume the same scope. A different scope has a different connection.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static async ValueTask<RunningRequest?> TakeTurnAsync(IServiceProvider? scope, CancellationToken cancellationToken)
     {
@@ -44,18 +48,23 @@ internal partial class RunningRequest
         bool IsInScope(RunningRequest request) => request.Transaction is { } open && (scope is null || ScopeIdentity.AreSame(scope, open.Scope));
     }
 
-    /// <summary>Call it on the result of <see cref="TakeTurnAsync"/>.</summary>
+    /// <summary>Lets the next nested request run. Call this on the result of <see cref="TakeTurnAsync"/>.</summary>
     public void EndTurn() => _turn!.Release();
 
-    /// <summary>Call it before the handler.</summary>
+    /// <summary>Makes the request part of a transaction. Call this before the handler runs.</summary>
     /// <param name="transaction">The transaction.</param>
-    /// <param name="sender">The request whose turn this one has until its end.</param>
-    public void Join(OpenTransaction transaction, RunningRequest? sender = null) => (_turn, _sender, Transaction) = (new SemaphoreSlim(1), sender, transaction);
+    /// <param name="sender">The enclosing request whose turn this request holds until it completes.</param>
+    public void Join(OpenTransaction transaction, RunningRequest? sender = null)
+    {
+        _turn = new SemaphoreSlim(1);
+        _sender = sender;
+        Transaction = transaction;
+    }
 
-    /// <summary>Waits for the requests that the handler has not awaited. Later ones wait until this request has ended.</summary>
+    /// <summary>Waits for the nested requests that the handler hasn't awaited. Requests that are sent later wait until this one has completed.</summary>
     public Task WaitForNestedAsync() => _lastTurn ??= _turn!.WaitAsync();
 
-    // The transaction keeps the lock. The lease is given back first, because a request that still waits for its turn may need it.
+    // The transaction still holds the lock. Return the lease before waiting, because a request that is waiting for its turn might need it.
     private async ValueTask ReleaseInTurnAsync(ILockLease? lease)
     {
         try

@@ -9,9 +9,9 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>An endpoint or a message while it runs. It owns what the request holds, and knows the request around it.</summary>
-/// <param name="name">The route or the type, for the log.</param>
-/// <param name="logger">The logger of its adapter.</param>
+/// <summary>Represents an endpoint request or a message while it's being handled. It owns the request's leases, and links to the enclosing request.</summary>
+/// <param name="name">The route or the message type, used in log messages.</param>
+/// <param name="logger">The logger of the request's adapter.</param>
 internal partial class RunningRequest(string name, ILogger? logger = null)
 {
     private static readonly ConditionalWeakTable<ILogger, ConcurrentDictionary<(string Request, object Warning), bool>> Warned = [];
@@ -19,39 +19,43 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     private ImmutableList<Action> _atEnd = [];
     private KeptLeases? _kept;
 
-    /// <summary>All leases of the request, as one. Null while it has none.</summary>
+    /// <summary>Gets all leases of the request combined into one, or null if it has none.</summary>
     public ILockLease? Lease { get; private set; }
 
-    /// <summary>The lease without <see cref="RequestNames.ForHandler">former names</see>.</summary>
+    /// <summary>Gets the lease without its <see cref="RequestNames.ForHandler">legacy names</see>.</summary>
     public ILockLease? LeaseOfHandler { get; private set; }
 
-    /// <summary>Whether an endpoint can still take a lock after its binder.</summary>
+    /// <summary>Gets whether an endpoint can still acquire a lock after model binding.</summary>
     public bool MayGetLease { get; protected set; }
 
     public RequestNames? Names { get; protected set; }
 
-    /// <summary>Null if the request takes no locks.</summary>
+    /// <summary>Gets the lock policy, or null if the request acquires no locks.</summary>
     public LockPolicy? Policy { get; init; }
 
-    /// <summary>Null for an endpoint.</summary>
+    /// <summary>Gets the type of the message, or null for an endpoint.</summary>
     public Type? MessageType { get; init; }
 
-    /// <summary>The services of a message's sender. Null if they are unknown.</summary>
+    /// <summary>Gets the service scope of a message's sender, or null if it's unknown.</summary>
     public IServiceProvider? Scope { get; init; }
 
-    /// <summary>Null if transactions do not keep their locks, or if the services of the request are unknown.</summary>
+    /// <summary>
+    /// Gets the application-managed transactions of the scope. It's null if they don't defer the release of locks, or if the scope is unknown.
+    /// </summary>
     public ApplicationTransactions? Transactions { get; init; }
 
-    /// <summary>The transaction of the <see cref="TransactionScope"/> in which the request has begun.</summary>
+    /// <summary>Gets the transaction of the <see cref="TransactionScope"/> in which the request started.</summary>
     public Transaction? AmbientAtStart { get; } = ApplicationTransactions.Ambient;
 
-    /// <summary>What the handler has thrown. Ask when the request ends.</summary>
+    /// <summary>Gets the exception that the handler has thrown. It's set before the <see cref="AtEnd"/> callbacks run.</summary>
     public Exception? Failure { get; private set; }
 
-    // The single leases, for the accessor. Empty if there is only one.
+    // The individual leases, for the lease accessor. Empty if there is only one.
     private IReadOnlyList<ILockLease> Parts { get; set; } = [];
 
-    /// <summary>Enters the request, runs its handler, ends the request, and releases its lease. Every request runs through this method once.</summary>
+    /// <summary>
+    /// Enters the request, runs its handler, completes the request, and releases its lease. Every request runs through this method exactly once.
+    /// </summary>
     public async Task RunAsync(Func<Task> handler)
     {
         try
@@ -94,7 +98,9 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         return await handled!.ConfigureAwait(false);
     }
 
-    /// <summary>Runs an iterator as the handler. The request is entered for each item, because the reader's code between two items holds no lock.</summary>
+    /// <summary>
+    /// Runs an iterator as the handler. The request is entered again for each item, because the consumer's code between two items doesn't run under the lock.
+    /// </summary>
     public async IAsyncEnumerable<TItem> StreamAsync<TItem>(IAsyncEnumerable<TItem> handler, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var items = handler.GetAsyncEnumerator(cancellationToken);
@@ -115,10 +121,13 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         }
     }
 
-    /// <summary>Calls the action when the handler has ended, before its lock is released.</summary>
+    /// <summary>Registers a callback that runs after the handler completes and before its lock is released.</summary>
     public void AtEnd(Action action) => ImmutableInterlocked.Update(ref _atEnd, static (actions, added) => actions.Add(added), action);
 
-    /// <summary>Asks that the lease is kept at the end. If it also waits for the save of another context, that gets it next.</summary>
+    /// <summary>
+    /// Defers the release of the lease to the given collection. If both a transaction and a save need the lease, the transaction gets it first and passes it
+    /// on.
+    /// </summary>
     public void KeepIn(KeptLeases kept)
     {
         var (first, next) = _kept is { HasEnded: false, IsForSave: false } earlier ? (earlier, kept) : (kept, _kept);
@@ -127,23 +136,27 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         _kept = first;
     }
 
-    /// <summary>Warns at the end, unless the lock outlasts the request or the next holder waits for the commit.</summary>
+    /// <summary>
+    /// Logs that the lock is released while a transaction is open, unless the lock outlasts the request or the next holder waits for the commit.
+    /// </summary>
     public void ReportOpen(string transaction)
     {
         if (!IsFenced && Lease is not null && !Lease.IsShared())
             WarnOnce(TransactionLog.LockEndsBeforeCommit, transaction);
     }
 
-    /// <summary>Logs a warning about the code of the request, unless an earlier request of its endpoint or type has.</summary>
-    /// <param name="warning">Logs the name of the request and the detail. It also identifies the warning.</param>
-    /// <param name="detail">Says what the warning is about.</param>
+    /// <summary>Logs a warning about the request's code, unless it was already logged for the same endpoint or message type.</summary>
+    /// <param name="warning">The log method, which receives the request name and the detail. It also identifies the warning.</param>
+    /// <param name="detail">The subject of the warning, such as the name of a context.</param>
     public void WarnOnce(Action<ILogger, string, string> warning, string detail)
     {
         if (logger is not null && Warned.GetOrCreateValue(logger).TryAdd((name, warning), true))
             warning(logger, name, detail);
     }
 
-    /// <summary>Takes over a lease before the handler, or only notes new names for the leases that the request has.</summary>
+    /// <summary>
+    /// Takes ownership of a newly acquired lease before the handler runs. If <paramref name="added"/> is null, only the lock names are updated.
+    /// </summary>
     protected void Hold(RequestNames names, ILockLease? added)
     {
         Names = names;
@@ -158,11 +171,14 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     protected Task BeforeHandlerAsync(CancellationToken cancellationToken) =>
         Lease is null || Transactions is null ? Task.CompletedTask : Transactions.BeforeHandlerAsync(cancellationToken);
 
-    /// <summary>The last step of <see cref="RunAsync(Func{Task})"/>. An adapter adds how it reports a failed release.</summary>
-    /// <param name="lease">Null if the request has none. If a transaction keeps the lock, the release only gives the lease back.</param>
+    /// <summary>
+    /// Releases the lease as the last step of <see cref="RunAsync(Func{Task})"/>. An adapter overrides this method to report a failed release.
+    /// </summary>
+    /// <param name="lease">The lease, or null if the request has none. If its release is deferred, disposing it only returns it to the transaction.</param>
     protected virtual ValueTask ReleaseAsync(ILockLease? lease) => lease?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    // Returns what the request releases. An open transaction of the application takes the lease over, and lends it until then.
+    // Returns the lease that the request must release. An open application-managed transaction takes ownership of the original lease, and the result is then
+    // a borrowed one.
     private ILockLease? End(ILockLease? lease)
     {
         _hasEnded = Transaction is null;
@@ -172,7 +188,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         if (lease is null || IsFenced || lease.IsShared())
             return lease;
 
-        // A read lock or a permit fences no write, so a transaction of the application does not keep it.
+        // A read lock or a semaphore permit doesn't fence writes, so its release isn't deferred.
         if (Transactions is not null && !Policy!.CanGuard())
             return lease;
         if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)

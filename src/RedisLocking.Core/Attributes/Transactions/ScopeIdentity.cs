@@ -3,12 +3,13 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>Recognizes a scope of services. Some containers have several <see cref="IServiceProvider"/> objects for one scope.</summary>
+/// <summary>Identifies a service scope. Some containers use multiple <see cref="IServiceProvider"/> instances for one scope.</summary>
 internal sealed class ScopeIdentity
 {
     public static void Add(IServiceCollection services) => services.TryAddScoped(static _ => new ScopeIdentity());
 
-    public static bool AreSame(IServiceProvider one, IServiceProvider other) => ReferenceEquals(one, other) || (Find(one) is { } identity && identity == Find(other));
+    public static bool AreSame(IServiceProvider one, IServiceProvider other) =>
+        ReferenceEquals(one, other) || (Find(one) is { } identity && identity == Find(other));
 
     private static ScopeIdentity? Find(IServiceProvider services)
     {
