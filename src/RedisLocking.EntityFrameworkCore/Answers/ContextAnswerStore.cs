@@ -9,14 +9,14 @@ using RedisLocking.EntityFrameworkCore.Tables;
 namespace RedisLocking.EntityFrameworkCore.Answers;
 
 /// <summary>
-/// The answers in the database of a context. Each call has a context of its own, so it connects as the application does: with its data
-/// source, its credentials and its interceptors.
+/// Stores the responses of idempotent requests in the database of a context. Each call creates a separate context, so it connects with the application's data
+/// source, credentials and interceptors.
 /// </summary>
-/// <remarks>The answers from before <c>AddFencing</c> are in the store of the lock provider, and count until they expire.</remarks>
+/// <remarks>Responses that were stored before this store was enabled are in the lock provider's store. They are still replayed until they expire.</remarks>
 internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes, IServiceProvider services) : IAnswerStore
     where TContext : DbContext
 {
-    // Asked for late, because the start must not wait for the application's own Redis client.
+    // Resolved lazily, so that startup doesn't wait for the application's Redis client.
     private IAnswerStore? Former => field ??= ProviderServices.FindStore(services);
 
     public async ValueTask<AnswerRecord> BeginAsync(
@@ -41,7 +41,7 @@ internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes, 
     {
         ArgumentNullException.ThrowIfNull(name);
 
-        // A record must be committed at once, whatever becomes of a transaction around the request.
+        // The record must be committed immediately, regardless of any transaction around the request.
         using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
@@ -70,12 +70,12 @@ internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes, 
     {
         try
         {
-            ContextState.Of(context).Fence?.Opens.IsExpected = true; // The answers need no claim.
+            ContextState.Of(context).Fence?.Opens.IsExpected = true; // The response store doesn't record a fencing token.
             await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (Outages.Find(failure) is { } outage)
         {
-            throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {outage.Message}", outage);
+            throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {outage.Message}", outage);
         }
     });
 }

@@ -2,46 +2,52 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
-/// <summary>The transaction that a command would run in without the fence.</summary>
+/// <summary>Specifies the kind of transaction that a command would run in without the fence.</summary>
 internal enum TransactionKind
 {
-    /// <summary>The command commits by itself.</summary>
+    /// <summary>The command autocommits.</summary>
     None,
 
-    /// <summary>Its commit passes through EF.</summary>
+    /// <summary>The command runs in a transaction that is committed through EF Core.</summary>
     OfContext,
 
-    /// <summary>The application has the driver's transaction, and can commit it without EF.</summary>
+    /// <summary>The application has obtained the underlying <c>DbTransaction</c>, and can commit it without EF Core.</summary>
     HandedOut,
 
-    /// <summary>That of a <c>TransactionScope</c>, whose commit EF does not see.</summary>
+    /// <summary>The command runs in a <c>TransactionScope</c>, whose commit bypasses EF Core.</summary>
     OfScope,
 }
 
-/// <summary>What is known of a command. The facts about guards are gathered when EF creates it, and the others when its connection is open.</summary>
-/// <param name="Source">What has created it.</param>
-/// <param name="HasRawSql">Whether it is a LINQ query that contains raw SQL.</param>
+/// <summary>
+/// Describes a command for <see cref="CommandRules"/>. The facts about guards are collected when EF Core creates the command, and the others when its
+/// connection is open.
+/// </summary>
+/// <param name="Source">The EF Core operation that created the command.</param>
+/// <param name="HasRawSql">Whether the command is a LINQ query that contains raw SQL.</param>
 internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSql)
 {
-    /// <summary>Whether it runs in a transaction of <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
+    /// <summary>Gets whether the command runs in a transaction of <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
     public bool IsGuarded { get; init; }
 
-    /// <summary>Whether a fenced handler of the flow uses its database through another context, whose transaction it has not joined.</summary>
+    /// <summary>
+    /// Gets whether a <c>[Fenced]</c> handler in the async flow uses the same database through another context, and the command hasn't joined its
+    /// transaction.
+    /// </summary>
     public bool IsBesideHandler { get; init; }
 
-    /// <summary>Whether a fenced handler of the flow uses its database through any context.</summary>
+    /// <summary>Gets whether a <c>[Fenced]</c> handler in the async flow uses the same database through any context.</summary>
     public bool IsCovered { get; init; }
 
-    /// <summary>Whether the flow has a lease of any kind.</summary>
+    /// <summary>Gets whether the async flow has a lease of any kind.</summary>
     public bool HasLease { get; init; }
 
-    /// <summary>Whether it works under a lock with one holder, or saves changes that were made under one.</summary>
+    /// <summary>Gets whether the command runs under an exclusive lock, or saves changes that were made under one.</summary>
     public bool HasLocks { get; init; }
 
-    /// <summary>Whether an earlier command of its transaction has worked under such a lock.</summary>
+    /// <summary>Gets whether a previous command of the same transaction ran under an exclusive lock.</summary>
     public bool TransactionHasLocks { get; init; }
 
-    /// <summary>Whether its claim would wait for another context of the scope, because the database has one writer.</summary>
+    /// <summary>Gets whether recording the token would wait for another context of the scope, because the database allows only one writer.</summary>
     public bool HasWriterBeside { get; init; }
 
     public SqlEffect Effect { get; init; }

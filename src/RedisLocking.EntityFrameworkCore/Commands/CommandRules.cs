@@ -2,16 +2,23 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
-/// <summary>Decides which fence applies to a command, and what that fence does before it. Nothing here has a side effect.</summary>
+/// <summary>Determines which fence applies to a command, and which steps that fence performs before the command. All methods are pure functions.</summary>
 internal static class CommandRules
 {
-    /// <summary>A fenced handler has guarded its locks itself, so <c>GuardOwnTransactions</c> leaves its database alone.</summary>
-    public static FenceSteps Decide(CommandFacts command) =>
-        OfGuard(command)
-        | When(command.Effect is not (SqlEffect.Read or SqlEffect.Write) && command.Source is not CommandSource.ValueGenerator, FenceSteps.ForgetPlace)
-        | When(!command.IsCovered && command.Effect is not SqlEffect.Setting, Warnings(command) | OfClaims(command));
+    /// <summary>
+    /// Returns the steps for a command. The automatic fence skips the database of a <c>[Fenced]</c> handler, whose guard has already checked the tokens.
+    /// </summary>
+    public static FenceSteps Decide(CommandFacts command)
+    {
+        var isPlainReadOrWrite = command.Effect is SqlEffect.Read or SqlEffect.Write;
+        var mayChangeSchema = !isPlainReadOrWrite && command.Source is not CommandSource.ValueGenerator;
+        var needsAutomaticFence = !command.IsCovered && command.Effect is not SqlEffect.Setting;
+        return OfGuard(command)
+            | When(mayChangeSchema, FenceSteps.ForgetPlace)
+            | When(needsAutomaticFence, Warnings(command) | OfClaims(command));
+    }
 
-    // FromSql counts as a write, because it can be UPDATE … RETURNING.
+    // FromSql is treated as a write, because its SQL can be UPDATE … RETURNING.
     private static FenceSteps OfGuard(CommandFacts command)
     {
         var isQuery = command.Source is CommandSource.LinqQuery or CommandSource.ValueGenerator;
@@ -23,12 +30,19 @@ internal static class CommandRules
         };
     }
 
-    private static FenceSteps Warnings(CommandFacts command) => !command.HasLocks
-        ? When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfManyHolders)
-            | When(command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.NoteRead)
-        : When(command is { Effect: >= SqlEffect.First } or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None }, FenceSteps.WarnOfUnguardedSql)
+    private static FenceSteps Warnings(CommandFacts command)
+    {
+        if (!command.HasLocks)
+        {
+            return When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfManyHolders)
+                | When(command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.NoteRead);
+        }
+
+        var isUnguarded = command is { Effect: >= SqlEffect.First } or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None };
+        return When(isUnguarded, FenceSteps.WarnOfUnguardedSql)
             | When(command.Source is CommandSource.SaveChanges, FenceSteps.WarnOfOldEntities)
             | When(command.Effect is SqlEffect.Write or SqlEffect.RawWrite, FenceSteps.NoteWrite);
+    }
 
     private static FenceSteps OfClaims(CommandFacts command) => command switch
     {

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
-/// <summary>What happens before a command, in this order.</summary>
+/// <summary>Specifies the steps that are performed before a command.</summary>
 [Flags]
 internal enum FenceSteps
 {
@@ -11,13 +11,13 @@ internal enum FenceSteps
     RefuseBeside = 1 << 1,
     WarnOfSqlBeside = 1 << 2,
 
-    /// <summary>Asks the database whether the guarded transaction still exists, if its driver would not know.</summary>
+    /// <summary>Checks that the guarded transaction still exists in the database, if the driver can't detect that it has ended.</summary>
     CheckWrite = 1 << 3,
     WarnOfManyHolders = 1 << 4,
     WarnOfUnguardedSql = 1 << 5,
     WarnOfOldEntities = 1 << 6,
 
-    /// <summary>Leaves the tokens to the other context's transaction. No other holder can write before its commit records them.</summary>
+    /// <summary>Leaves the recording of the tokens to another context's open transaction. No other holder can write before that transaction commits.</summary>
     LeaveToWriter = 1 << 7,
 
     /// <summary>Checks the tokens again, without a transaction. A pause between that check and the command isn't covered.</summary>
@@ -26,19 +26,19 @@ internal enum FenceSteps
     /// <summary>Makes the commit of the transaction depend on the locks.</summary>
     Depend = 1 << 9,
 
-    /// <summary>Begins the transaction again if the database has ended it unnoticed.</summary>
+    /// <summary>Begins a new transaction if the database has ended the current one without the driver detecting it.</summary>
     Reopen = 1 << 10,
 
     /// <summary>Records the tokens, unless the context has already done so.</summary>
     RecordToken = 1 << 11,
 
-    /// <summary>Gives the command a transaction that holds the rows.</summary>
+    /// <summary>Wraps the command in a hidden transaction that locks the fence rows.</summary>
     BeginTransaction = 1 << 12,
 
-    /// <summary>No code of the application runs before that transaction commits, so it gets the idle limit.</summary>
+    /// <summary>Applies the idle limit to the hidden transaction, because no application code runs before it commits.</summary>
     LimitIdleTime = 1 << 13,
 
-    /// <summary>The command may end that transaction itself, which is reported afterwards.</summary>
+    /// <summary>Logs a warning after the command if the command itself has ended the hidden transaction.</summary>
     WatchForCommit = 1 << 14,
 
     /// <summary>Checks the tokens and locks their rows now, because the commit might bypass EF Core.</summary>
@@ -47,12 +47,12 @@ internal enum FenceSteps
     /// <summary>Reports a second commit under one lease, and a write after reads without a recorded token.</summary>
     NoteWrite = 1 << 16,
 
-    /// <summary>The command may end the transaction, and so give up the rows.</summary>
+    /// <summary>Treats the fence rows as unlocked, because the command might end the transaction or roll part of it back.</summary>
     ForgetHeld = 1 << 17,
 
-    /// <summary>The command may move the connection to another fence table, so the next one checks the tokens again.</summary>
+    /// <summary>Makes the next command check the tokens again, because this one might switch the connection to another fence table.</summary>
     ForgetPlace = 1 << 18,
 
-    /// <summary>Reports a second read under a reader's lock.</summary>
+    /// <summary>Reports a second read under a read lock.</summary>
     NoteRead = 1 << 19,
 }

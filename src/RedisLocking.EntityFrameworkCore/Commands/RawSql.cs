@@ -3,14 +3,14 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
-/// <summary>Classifies SQL that the application has written by the first words of its statements. What it does not know counts as a write.</summary>
+/// <summary>Classifies raw SQL by the leading keywords of its statements. An unknown statement is treated as a write.</summary>
 internal static partial class RawSql
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.Singleline | RegexOptions.CultureInvariant;
 
     /// <summary>Returns the strongest effect of the statements.</summary>
     /// <param name="sql">One or more statements.</param>
-    /// <param name="database">The database, whose words differ from those of others.</param>
+    /// <param name="database">The database whose SQL dialect the statements use.</param>
     public static SqlEffect EffectOf(string sql, SqlDatabase database)
     {
         var statements = NotCode.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
@@ -24,18 +24,18 @@ internal static partial class RawSql
         };
     }
 
-    // Strings, quoted names, comments, and the quoted bodies of PostgreSQL.
+    // Matches string literals, quoted identifiers, comments, and PostgreSQL's dollar-quoted bodies.
     [GeneratedRegex("""'[^']*'|"[^"]*"|`[^`]*`|--[^\n]*|/\*.*?\*/|(?<tag>\$\w*\$).*?\k<tag>""", Options, Timeout.Infinite)]
     private static partial Regex NotCode { get; }
 
     [GeneratedRegex(@"^[\s(]*(?<first>\w*)\s*(?<second>\w*)", Options, Timeout.Infinite)]
     private static partial Regex FirstWords { get; }
 
-    // SQL Server needs no semicolon between statements, and a query can have a writing part.
+    // Matches anywhere in the statement, because SQL Server needs no semicolon between statements, and a query can contain a part that writes.
     [GeneratedRegex(@"\b(INSERT|(?<!FOR\s+(NO\s+KEY\s+)?)UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
     private static partial Regex WritingWord { get; }
 
-    // There, BEGIN and END also enclose a block.
+    // On SQL Server, BEGIN and END also delimit a block, so only these forms control a transaction.
     [GeneratedRegex(@"\b(BEGIN\s+(DISTRIBUTED\s+)?TRAN(SACTION)?|COMMIT|ROLLBACK)\b", Options, Timeout.Infinite)]
     private static partial Regex ControlOfSqlServer { get; }
 
@@ -45,7 +45,8 @@ internal static partial class RawSql
     private static SqlEffect EffectOfOne(string statement, SqlDatabase database)
     {
         var words = FirstWords.Match(statement.ToUpperInvariant()).Groups;
-        var (isPostgreSql, isSqlServer) = (database == SqlDatabase.PostgreSql, database == SqlDatabase.SqlServer);
+        var isPostgreSql = database == SqlDatabase.PostgreSql;
+        var isSqlServer = database == SqlDatabase.SqlServer;
         return (words["first"].Value, words["second"].Value) switch
         {
             ("CREATE" or "ALTER" or "DROP", _) => SqlEffect.Standalone,

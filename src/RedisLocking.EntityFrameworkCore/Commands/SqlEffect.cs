@@ -1,35 +1,37 @@
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
-/// <summary>What a command may do, and so what the fence does before it.</summary>
+/// <summary>Specifies what a command might do, which determines what the fence does before it. The values are ordered from weakest to strongest.</summary>
 internal enum SqlEffect
 {
-    /// <summary>It touches no row, and may have to be the first statement of its transaction. Also stands for an effect that was not asked for.</summary>
+    /// <summary>
+    /// The command accesses no rows, and might have to be the first statement of its transaction. This is also the value if the effect wasn't determined.
+    /// </summary>
     Setting,
 
-    /// <summary>It rolls back to a savepoint, which gives up the rows that were held since.</summary>
+    /// <summary>The command rolls back to a savepoint, which releases the row locks that were acquired after it.</summary>
     PartialRollback,
 
     Read,
 
-    /// <summary>EF has generated it, so it writes and does nothing else.</summary>
+    /// <summary>EF Core generated the command, so it only writes.</summary>
     Write,
 
-    /// <summary>It looks like a query, but may call a function that writes.</summary>
+    /// <summary>The command looks like a query, but might call a function that writes.</summary>
     RawQuery,
 
-    /// <summary>It writes, or is of an unknown kind.</summary>
+    /// <summary>The command is raw SQL that writes, or whose kind is unknown.</summary>
     RawWrite,
 
-    /// <summary>It maintains the database, and changes no row.</summary>
+    /// <summary>The command performs database maintenance, and changes no rows.</summary>
     Maintenance,
 
-    /// <summary>It changes the schema or calls a procedure. A transaction that the application does not expect could change its result.</summary>
+    /// <summary>The command changes the schema or calls a procedure. A transaction that the application doesn't expect could change its result.</summary>
     Standalone,
 
-    /// <summary>It reads or writes together with a statement that must be the first of its transaction, or outside of one.</summary>
+    /// <summary>The command reads or writes, and also contains a statement that must be the first of its transaction or must run outside of one.</summary>
     First,
 
-    /// <summary>It begins or ends a transaction, or it writes together with a statement that does.</summary>
+    /// <summary>The command begins or ends a transaction, or combines a write with a statement that does.</summary>
     Unguardable,
 }
 

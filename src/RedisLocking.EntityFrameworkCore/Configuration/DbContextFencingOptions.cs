@@ -4,20 +4,20 @@ using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking;
 
-/// <summary>The options of <c>AddFence</c> and <c>AddFencing</c>, for one type of context.</summary>
+/// <summary>Provides the options of <c>AddFence</c> and <c>AddFencing</c> for one context type.</summary>
 public sealed class DbContextFencingOptions
 {
     /// <summary>
-    /// Whether every <c>[Locked]</c> endpoint and message is fenced in the application's own transactions, with no further attribute. A write of
-    /// the context under such a lock is committed only if no later holder has used the database. Default: true with <c>AddFence</c>,
-    /// and false with <c>AddFencing</c>.
+    /// Gets or sets whether every <c>[Locked]</c> endpoint and message is fenced in application-managed transactions, without another attribute. A write
+    /// under such a lock is committed only if no newer lock holder has recorded its fencing token. The default is true with <c>AddFence</c>, and false with
+    /// <c>AddFencing</c>.
     /// </summary>
-    /// <remarks>A refused write throws <see cref="LockLostException"/>. The lock stays held until the work of its request is committed.</remarks>
+    /// <remarks>A rejected write throws <see cref="LockLostException"/>. The lock is held until the work of its request is committed.</remarks>
     public bool GuardOwnTransactions { get; set; }
 
     /// <summary>
-    /// Whether the fencing token is recorded as soon as a request acquires its lock, instead of before the context's first command. This also
-    /// protects reads through other contexts and connections to the primary database. Requires <see cref="GuardOwnTransactions"/>. Default: false.
+    /// Gets or sets whether the fencing token is recorded as soon as a request acquires its lock, instead of before the context's first command. This also
+    /// protects reads through other contexts and connections to the primary database. Requires <see cref="GuardOwnTransactions"/>. The default is false.
     /// </summary>
     /// <remarks>
     /// Every locked request then writes to the database through the context of its scope, even if its handler doesn't use the database. The
@@ -26,22 +26,28 @@ public sealed class DbContextFencingOptions
     public bool RecordTokenOnAcquire { get; set; }
 
     /// <summary>
-    /// The database ends a guarded transaction that sends nothing for this long, so that a paused holder does not block the next one. A
-    /// handler that waits longer for something else fails. SQLite and SQL Server have no such limit.
+    /// Gets or sets how long a guarded transaction can be idle before the database terminates it, so that a paused holder doesn't block the next one. A
+    /// handler that waits longer between two statements fails. SQLite and SQL Server have no such limit.
     /// </summary>
-    /// <remarks>With <see cref="GuardOwnTransactions"/>, the default applies only from the check before a commit on, so it fails no healthy handler.</remarks>
-    /// <value>100 ms to 24 h, or <see cref="Timeout.InfiniteTimeSpan"/> for none. Default: null, which is the lease's TTL, and at least 1 s.</value>
+    /// <remarks>
+    /// With <see cref="GuardOwnTransactions"/>, the default limit applies only between the token check and the commit, so it doesn't affect a healthy
+    /// handler.
+    /// </remarks>
+    /// <value>
+    /// 100 ms to 24 h, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit. The default is null, which uses the lease's TTL, with a minimum of 1 s.
+    /// </value>
     public TimeSpan? IdleLimit { get; set => field = Checked(value, nameof(IdleLimit)); }
 
     /// <summary>
-    /// Whether the context's database becomes the <see cref="IAnswerStore"/>, unless the application registers its own. A fenced endpoint
-    /// that is <c>[Idempotent]</c> needs this. Default: false with <c>AddFence</c>, and true with <c>AddFencing</c>.
+    /// Gets or sets whether the responses of idempotent requests are stored in the context's database, unless the application registers another
+    /// <see cref="IAnswerStore"/>. An endpoint that is both <c>[Fenced]</c> and <c>[Idempotent]</c> requires this option. The default is false with
+    /// <c>AddFence</c>, and true with <c>AddFencing</c>.
     /// </summary>
     public bool StoreAnswers { get; set; } = true;
 
     /// <summary>
-    /// Whether a hosted service deletes expired answers and old fence rows, as <see cref="FencingCleanupOptions"/> says. Default: true with
-    /// <c>AddFence</c>, and false with <c>AddFencing</c>.
+    /// Gets or sets whether a hosted service deletes expired responses and old fence rows, as configured by <see cref="FencingCleanupOptions"/>. The default
+    /// is true with <c>AddFence</c>, and false with <c>AddFencing</c>.
     /// </summary>
     public bool RemoveOldRows { get; set; }
 
@@ -63,18 +69,18 @@ public sealed class DbContextFencingOptions
         return this;
     }
 
-    /// <summary>The idle limit of a transaction under a lease. Null for none.</summary>
+    /// <summary>Returns the idle limit for a transaction under the lease, or null if there is no limit.</summary>
     internal static TimeSpan? LimitFor(ILockLease lease, TimeSpan? option)
     {
         if (option is not null)
             return option == Timeout.InfiniteTimeSpan ? null : option;
 
-        // A limit below a second would end the transactions of a process that is merely busy.
+        // A limit below one second would terminate the transactions of a process that is merely busy.
         return lease.Ttl is { } ttl ? TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, TimeSpan.TicksPerSecond, LeaseOptions.MaxTtl.Ticks)) : LeaseOptions.DefaultTtl;
     }
 
     internal static TimeSpan? Checked(TimeSpan? limit, [CallerArgumentExpression(nameof(limit))] string? name = null) =>
         limit is null || limit == Timeout.InfiniteTimeSpan || (limit >= LeaseOptions.MinTtl && limit <= LeaseOptions.MaxTtl)
             ? limit
-            : throw new ArgumentOutOfRangeException(name, limit, "An idle limit is 100 ms to 24 h, or Timeout.InfiniteTimeSpan for none.");
+            : throw new ArgumentOutOfRangeException(name, limit, "The idle limit must be 100 ms to 24 h, or Timeout.InfiniteTimeSpan for no limit.");
 }

@@ -11,7 +11,9 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
-/// <summary>All that fencing knows of one <see cref="DbContext"/>: its transaction, its two fences, its entities and the requests that use it.</summary>
+/// <summary>
+/// Holds the fencing state of one <see cref="DbContext"/>: its transaction, its two fences, its entity history, and the requests that use it.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The application or the connection disposes the transaction.")]
 internal sealed class ContextState
 {
@@ -21,7 +23,7 @@ internal sealed class ContextState
     private readonly DbContextFencingOptions? _options;
     private readonly bool _hasManager;
 
-    // A request is found by its use of the context. Asking the container could create a context before its tenant is chosen.
+    // Requests are registered when they use the context. Resolving the context from the container instead could create it before its tenant is selected.
     private readonly HashSet<RunningRequest> _users = [];
     private OuterTransaction? _outer;
     private TransactionWatch? _watch;
@@ -44,19 +46,21 @@ internal sealed class ContextState
 
     public IRelationalConnection Connection => _connection;
 
-    /// <summary>The fence of <c>GuardOwnTransactions</c>. Null without that option.</summary>
+    /// <summary>Gets the automatic fence of <c>GuardOwnTransactions</c>, or null if that option is off.</summary>
     public ContextFence? Fence { get; }
 
-    /// <summary>The fence of <c>[Fenced]</c> and <c>GuardAsync</c>. Null outside of such a transaction.</summary>
+    /// <summary>Gets the fence of <c>[Fenced]</c> and <c>GuardAsync</c>, or null outside of a guarded transaction.</summary>
     public TransactionWatch? Watch => _watch is { } watch && !watch.EndIfOver() ? watch : null;
 
-    /// <summary>The transaction of the database. Null also for a context without <c>UseFencing</c>.</summary>
+    /// <summary>Gets the current database transaction, or null if there is none or the context doesn't have <c>UseFencing</c>.</summary>
     public OuterTransaction? Outer => _hasManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;
 
-    /// <summary>The transaction as the application sees it. Inside a fenced handler, that may be a savepoint.</summary>
+    /// <summary>Gets the transaction that the application sees. Inside a <c>[Fenced]</c> handler, it can be a savepoint.</summary>
     public IDbContextTransaction? Transaction => _watch?.Savepoints is [.., var innermost] ? innermost : Outer;
 
-    /// <summary>The latest transaction, which may have ended. Reading it touches nothing of the context, which another thread may use.</summary>
+    /// <summary>
+    /// Gets the most recent transaction, which might have ended. This doesn't access the context, so it's safe while another thread uses the context.
+    /// </summary>
     public OuterTransaction? Latest => _outer;
 
     /// <inheritdoc cref="OuterTransaction.IsHandedOut"/>
@@ -80,7 +84,7 @@ internal sealed class ContextState
 
     public static ContextState Of(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
 
-    /// <summary>Unlike <see cref="Of"/>, it does not make a new context read its configuration.</summary>
+    /// <summary>Returns the state if it exists. Unlike <see cref="Of"/>, this doesn't cause a new context to initialize its services.</summary>
     public static ContextState? Find(DbContext? context) => context is not null && States.TryGetValue(context, out var state) ? state : null;
 
     public OuterTransaction Wrap(IDbContextTransaction transaction)
@@ -93,17 +97,17 @@ internal sealed class ContextState
         return _outer = new OuterTransaction(transaction, _connection, this);
     }
 
-    /// <summary>Returns the watch of the transaction or scope, and starts one if there is none.</summary>
+    /// <summary>Returns the watch of the current transaction or <c>TransactionScope</c>, and starts one if there is none.</summary>
     public TransactionWatch StartWatch() => _watch = Watch ?? new TransactionWatch(_connection, History)
     {
         IdleLimit = _options?.IdleLimit,
         RemoveAtEnd = Outer is { } outer ? outer.RemoveAtEnd : null,
     };
 
-    /// <summary>Call it when the rows of a command are read. The context may be disposed by then.</summary>
+    /// <summary>Call this after the results of a command have been read. The context might already be disposed.</summary>
     public void NoteRead(Guid command) => _history?.NoteRead(command);
 
-    /// <summary>Notes that the locked requests of the flow use the context. Each is told once, when it ends.</summary>
+    /// <summary>Registers the context with the locked requests of the current async flow. Each request calls back once when it completes.</summary>
     public void NoteUse()
     {
         if (!_hasManager || RunningRequest.Innermost is null)
@@ -149,8 +153,12 @@ internal sealed class ContextState
         }
     }
 
-    /// <summary>Releases the leases that were kept for unsaved changes, or leaves that to the transaction that has them now.</summary>
-    /// <remarks>A request that has borrowed such a lease may leave new changes, so its end decides.</remarks>
+    /// <summary>
+    /// Releases the leases whose release was deferred for unsaved changes, or passes them to the transaction that now contains those changes.
+    /// </summary>
+    /// <remarks>
+    /// If a running request has borrowed one of these leases, the decision is postponed until it completes, because it might leave new changes.
+    /// </remarks>
     public Task AfterSaveAsync()
     {
         Fence?.NoteSaved();
@@ -158,7 +166,7 @@ internal sealed class ContextState
         return _isSaved ? Task.CompletedTask : ReleaseSavedAsync();
     }
 
-    /// <summary>Call it when a request starts inside the open transaction. Other requests may run in parallel, unless they use the connection.</summary>
+    /// <summary>Call this when a request starts inside the open transaction. Other requests can run in parallel if they don't use the connection.</summary>
     public void NoteStart(RunningRequest request)
     {
         if (_outer is not { } outer || FencedHandlers.Covers(Context))
@@ -178,12 +186,13 @@ internal sealed class ContextState
         return Fence?.BeforeHandOutAsync() ?? Task.CompletedTask;
     }
 
-    /// <summary>Call it when the context is disposed or returns to its pool. The connection then rolls back a transaction that is still open.</summary>
+    /// <summary>Call this when the context is disposed or returned to its pool. The connection then rolls back any transaction that is still open.</summary>
     public void Reset()
     {
         _ = _outer?.Kept.ReleaseAsync();
         _ = _unsaved?.Kept.ReleaseAsync();
-        (_outer, _unsaved) = (null, null);
+        _outer = null;
+        _unsaved = null;
         lock (_users)
             _users.Clear();
         Fence?.Reset();
@@ -194,16 +203,18 @@ internal sealed class ContextState
         if (Interlocked.Exchange(ref _unsaved, null) is not var (kept, scope))
             return Task.CompletedTask;
 
-        if ((_outer is { IsOpen: true } ? _outer.Owner?.Kept : ApplicationTransactions.KeptByScope) is { } transaction)
+        var transaction = _outer is { IsOpen: true } ? _outer.Owner?.Kept : ApplicationTransactions.KeptByScope;
+        if (transaction is not null)
         {
-            (transaction.Heir, kept.Heir) = (kept.Heir ?? transaction.Heir, transaction);
+            transaction.Heir = kept.Heir ?? transaction.Heir;
+            kept.Heir = transaction;
             scope.Note(transaction);
         }
 
         return kept.ReleaseAsync();
     }
 
-    // It runs on the thread of the request, while a task that outlives the request may use the context.
+    // This method runs on the request's thread, while a task that outlives the request might still be using the context.
     private void OnRequestEnd(RunningRequest request)
     {
         lock (_users)
@@ -226,11 +237,12 @@ internal sealed class ContextState
         var scope = request.Transactions as ScopeContexts;
         var hasUnsaved = fence.NoteEnd(request, isOfScope: scope?.Owns(Context, request) is true, hasTransaction: open is not null);
         scope?.NoteEnd(request);
-        var (transaction, wasSaved) = (open?.Owner?.Kept, Interlocked.Exchange(ref _isSaved, false));
+        var transaction = open?.Owner?.Kept;
+        var wasSaved = Interlocked.Exchange(ref _isSaved, false);
         if (transaction is not null)
             request.KeepIn(transaction);
 
-        // The changes of a handler that has thrown are rarely saved, and its caller may try again in another scope.
+        // Don't defer the release if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
         if (!hasUnsaved || request.Failure is not null)
         {
             if (wasSaved)
@@ -239,7 +251,11 @@ internal sealed class ContextState
         }
 
         if (_unsaved?.Kept is not { HasEnded: false } kept)
-            _unsaved = new Unsaved(kept = scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl), scope);
+        {
+            kept = scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
+            _unsaved = new Unsaved(kept, scope);
+        }
+
         if ((transaction ?? scope!.Kept) is { } earlier)
             earlier.Heir = kept;
         else

@@ -8,8 +8,8 @@ using IsolationLevel = System.Data.IsolationLevel;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
-/// Stands behind the transaction methods of <c>DbContext.Database</c>. Inside a fenced handler, a new transaction is a savepoint. EF's own
-/// code uses the connection directly, so only calls of the application arrive here.
+/// Implements the transaction methods of <c>DbContext.Database</c>. Inside a <c>[Fenced]</c> handler, it creates a savepoint instead of a new transaction. EF
+/// Core itself uses the connection directly, so only the application's calls reach this class.
 /// </summary>
 internal sealed class FencingTransactionManager(IRelationalConnection connection) : IRelationalTransactionManager, ITransactionEnlistmentManager, IDisposable
 {
@@ -21,14 +21,15 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     private ContextState State => field ??= ContextState.Of(connection.Context);
 
-    // A context that is disposed, or on its way back to its pool, cannot create its state any more.
+    // Doesn't create the state, which is impossible for a context that is disposed or is being returned to its pool.
     private ContextState? Used => ContextState.Find(connection.Context);
 
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
 
     public IDbContextTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
 
-    public Task<IDbContextTransaction> BeginTransactionAsync(CancellationToken cancellationToken = default) => BeginTransactionAsync(IsolationLevel.Unspecified, cancellationToken);
+    public Task<IDbContextTransaction> BeginTransactionAsync(CancellationToken cancellationToken = default) =>
+        BeginTransactionAsync(IsolationLevel.Unspecified, cancellationToken);
 
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
@@ -65,7 +66,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, CancellationToken cancellationToken = default) =>
         await JoinedAsync(await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
 
-    public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, Guid transactionId, CancellationToken cancellationToken = default) =>
+    public async Task<IDbContextTransaction?> UseTransactionAsync(
+        DbTransaction? transaction, Guid transactionId, CancellationToken cancellationToken = default) =>
         await JoinedAsync(await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false), cancellationToken)
             .ConfigureAwait(false);
 
@@ -121,7 +123,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         if (level > local.IsolationLevel)
         {
             throw new InvalidOperationException(
-                $"A transaction inside a fenced handler is part of the fenced transaction, which is {local.IsolationLevel}, so it cannot be {level}. Begin it without an isolation level, or before the lock.");
+                $"A transaction inside a fenced handler is part of the fenced transaction, which is {local.IsolationLevel}, so it cannot be {level}. "
+                + "Begin it without an isolation level, or before the lock.");
         }
 
         return new SavepointTransaction(connection.CurrentTransaction!, watch);

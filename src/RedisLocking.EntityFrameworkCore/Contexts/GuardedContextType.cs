@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
-/// <summary>How the application has registered a context with <c>GuardOwnTransactions</c>. Create it when the registrations are complete.</summary>
+/// <summary>Describes how a context type with <c>GuardOwnTransactions</c> is registered. Create it only after all services are registered.</summary>
 internal sealed class GuardedContextType
 {
     public GuardedContextType(Type context, Type options, IServiceCollection services)
@@ -14,9 +14,19 @@ internal sealed class GuardedContextType
 
         IsScoped = true;
         HasScopedOptions = Find(options)?.Lifetime == ServiceLifetime.Scoped;
-        IsSameWheneverCreated = !HasScopedOptions && (registered.ImplementationType is { } type
-            ? type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).All(needed => needed.ParameterType.IsAssignableFrom(options))
-            : registered.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly);
+        if (HasScopedOptions)
+            return;
+
+        if (registered.ImplementationType is { } type)
+        {
+            var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
+            IsSameWheneverCreated = parameters.All(needed => needed.ParameterType.IsAssignableFrom(options));
+        }
+        else
+        {
+            // EF Core registers a pooled context with a factory method.
+            IsSameWheneverCreated = registered.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
+        }
 
         ServiceDescriptor? Find(Type service) => services.LastOrDefault(descriptor => descriptor.ServiceType == service && !descriptor.IsKeyedService);
     }
@@ -28,9 +38,12 @@ internal sealed class GuardedContextType
 
     public bool IsScoped { get; }
 
-    /// <summary>Whether a scope builds the options when it creates its context.</summary>
+    /// <summary>Gets whether each scope builds the options when it creates its context.</summary>
     public bool HasScopedOptions { get; }
 
-    /// <summary>Whether the context gets nothing from its scope, such as a tenant. That is so for a pool.</summary>
+    /// <summary>
+    /// Gets whether the context is independent of its scope, for example of a tenant, so that it can be created at any time. This is true for a pooled
+    /// context.
+    /// </summary>
     public bool IsSameWheneverCreated { get; }
 }

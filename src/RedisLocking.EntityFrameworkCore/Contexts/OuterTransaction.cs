@@ -8,7 +8,10 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
-/// <summary>A transaction of the database. It tells its watch when the owner ends it, and a fenced handler cannot end it.</summary>
+/// <summary>
+/// Wraps a database transaction. It ends the <see cref="TransactionWatch"/> when its owner commits or rolls back, and prevents a <c>[Fenced]</c> handler from
+/// doing either.
+/// </summary>
 internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, ContextState state)
     : WrappedTransaction(inner)
 {
@@ -16,15 +19,17 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     private readonly Stack<IAsyncDisposable> _idleLimits = [];
 
-    /// <summary>The leases that stay held until the transaction has ended.</summary>
+    /// <summary>Gets the leases whose release is deferred until the transaction ends.</summary>
     public KeptLeases Kept { get; } = new();
 
-    /// <summary>Whether the application has the driver's transaction, and so can write and commit without EF.</summary>
+    /// <summary>
+    /// Gets or sets whether the application has the underlying <see cref="DbTransaction"/>, with which it can write and commit without EF Core.
+    /// </summary>
     public bool IsHandedOut { get; set; }
 
     public bool IsOpen => !Kept.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
 
-    /// <summary>The transaction as the context has it that has begun it. Null if the application has begun it on the connection.</summary>
+    /// <summary>Gets the wrapper of the context that began the transaction, or null if the application began it directly on the connection.</summary>
     public OuterTransaction? Owner =>
         Owners.TryGetValue(Inner.GetDbTransaction(), out var begun) && begun.TryGetTarget(out var owner) && owner.IsOpen ? owner : null;
 
@@ -43,7 +48,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public void NoteBegun() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
-    /// <summary>Keeps the connection open beyond the end of the transaction, and then takes the limit off it.</summary>
+    /// <summary>Keeps the connection open after the transaction ends, so that the idle limit can then be removed from it.</summary>
     public void RemoveAtEnd(IAsyncDisposable idleLimit)
     {
         if (_idleLimits.Count == 0)
@@ -65,7 +70,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         await DisposeAsync().ConfigureAwait(false);
     }
 
-    // The rollback of a transaction that has failed may throw, which would hide the reason.
+    // A failed transaction is only disposed. Its rollback might throw, which would hide the original failure.
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
@@ -120,7 +125,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         var isLost = connection.DbConnection.State != ConnectionState.Open;
         await connection.CloseAsync().ConfigureAwait(false);
 
-        // MySql.Data cannot use a connection object again that the limit has ended, and a pooled context would keep it. EF now creates a new one.
+        // MySql.Data can't reuse a connection object that the idle limit has terminated, and a pooled context would retain it. After this call, EF Core
+        // creates a new one.
         if (isLost)
             await connection.DisposeAsync().ConfigureAwait(false);
     }
@@ -147,7 +153,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         watch.End();
     }
 
-    /// <summary>Returns whether the transaction has failed.</summary>
+    /// <summary>Ends the watch, or fails it if a <c>[Fenced]</c> handler is running. Returns whether the transaction has failed.</summary>
     private bool EndWatch()
     {
         if (Watch is not { } watch)

@@ -4,17 +4,20 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
-/// A strategy without retries. While it runs, EF suspends every other strategy. A retrying one would refuse the transaction, or run a part
-/// of the handler again.
+/// An execution strategy that never retries. While it runs, EF Core suspends all other strategies. A retrying strategy would reject the transaction, or run
+/// part of the handler again.
 /// </summary>
 internal sealed class RunOnce(DbContext context) : ExecutionStrategy(context, maxRetryCount: 0, TimeSpan.Zero)
 {
-    /// <summary>EF buffers the results of queries for a strategy that retries. Code may rely on that, by sending a query inside a loop over another.</summary>
+    /// <summary>
+    /// Gets the value of the application's strategy. EF Core buffers query results for a retrying strategy, and code that runs a query while it enumerates
+    /// another one depends on that.
+    /// </summary>
     public override bool RetriesOnFailure { get; } = context.Database.CreateExecutionStrategy().RetriesOnFailure;
 
     protected override bool ShouldRetryOn(Exception exception) => false;
 
-    // The base class refuses a transaction if the strategy retries.
+    // The base implementation would reject an open transaction if RetriesOnFailure is true.
     protected override void OnFirstExecution()
     {
     }

@@ -7,8 +7,12 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
-/// <summary>Finds the open transactions of the contexts of a scope, because a request may work in one without a command of EF.</summary>
-/// <remarks>It asks the scope only for a context that exists or is always the same. Another one could be created before its tenant is chosen.</remarks>
+/// <summary>
+/// Finds the open transactions of the contexts in a service scope, because a request can work in such a transaction without sending an EF Core command.
+/// </summary>
+/// <remarks>
+/// A context is resolved only if it already exists or is independent of its scope. Any other context could be created before its tenant is selected.
+/// </remarks>
 internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedContextType> types, TimeProvider? time = null)
     : ApplicationTransactions(time ?? TimeProvider.System)
 {
@@ -19,23 +23,28 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
     public override bool IsAnyOpen => Existing().Any(state => state.Latest is { IsOpen: true });
 
-    /// <summary>Call it when the options of a context are built.</summary>
+    /// <summary>Call this when the options of a context are built, which shows that the scope is creating that context.</summary>
     public static void NoteOptions(IServiceProvider services, Type context)
     {
         if (services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions))
             (Of(services) as ScopeContexts)?._created.Enqueue(context);
     }
 
-    /// <summary>Another context of the request or its scope that has an open transaction in the same database.</summary>
-    public static ContextState? FindWriterBeside(DbContext reader) =>
-        RunningRequest.Innermost?.Transactions is ScopeContexts contexts
-            ? contexts.Existing().Concat(contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State)).FirstOrDefault(other =>
-                other.Latest is { IsOpen: true } && !ReferenceEquals(other.Context, reader)
-                    && other.Connection.ConnectionString == reader.Database.GetConnectionString())
-            : null;
+    /// <summary>Returns another context of the request or its scope that has an open transaction in the same database, or null.</summary>
+    public static ContextState? FindWriterBeside(DbContext reader)
+    {
+        if (RunningRequest.Innermost?.Transactions is not ScopeContexts contexts)
+            return null;
 
-    /// <summary>Whether the scope has created this context. Call it after a request that has used it.</summary>
-    /// <remarks>After an endpoint, the scope can be asked for any context, because its tenant is chosen by then.</remarks>
+        var usedByRequests = contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State);
+        return contexts.Existing().Concat(usedByRequests).FirstOrDefault(other =>
+            other.Latest is { IsOpen: true }
+            && !ReferenceEquals(other.Context, reader)
+            && other.Connection.ConnectionString == reader.Database.GetConnectionString());
+    }
+
+    /// <summary>Returns whether the context belongs to this scope. Call this when a request that has used the context completes.</summary>
+    /// <remarks>After an endpoint, any scoped context can be resolved, because its tenant has been selected by then.</remarks>
     public bool Owns(DbContext context, RunningRequest ended)
     {
         try
@@ -45,18 +54,20 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            return false; // The scope cannot create such a context, so this one has another origin.
+            return false; // The scope can't create a context of this type, so it didn't create this one.
         }
     }
 
-    /// <summary>Notes the transaction of a context that a request has used. It may come from a factory.</summary>
+    /// <summary>Tracks the transaction of a context that a request has used. The context can come from a factory.</summary>
     public void NoteTransaction(ContextState state, OuterTransaction transaction)
     {
         if (!_used.Contains((state, transaction)))
             ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => !other.Transaction.IsOpen).Add(added), (state, transaction));
     }
 
-    /// <summary>Notes the leases that end before their changes are committed. The scope may take their locks again, for example in a retry.</summary>
+    /// <summary>
+    /// Tracks the leases of a request that completes before its changes are committed. The scope might acquire the same locks again, for example in a retry.
+    /// </summary>
     public void NoteEnd(RunningRequest request)
     {
         lock (_ended)
@@ -66,7 +77,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
                 var earlier = _ended.GetValueOrDefault(ended.Claim.Name, []);
                 _ended[ended.Claim.Name] = [.. earlier.Where(other => !other.HasSuccessor && other != ended), ended];
 
-                // Otherwise a loop in one scope would keep all of its leases.
+                // Otherwise, a loop in one scope would retain all of its leases.
                 earlier.FindAll(other => other.HasSuccessor).ForEach(other => other.Earlier = []);
             }
         }

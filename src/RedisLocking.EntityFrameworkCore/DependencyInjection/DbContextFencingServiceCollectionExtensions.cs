@@ -12,20 +12,20 @@ using RedisLocking.EntityFrameworkCore.SetUp;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers fencing for a <see cref="DbContext"/>.</summary>
+/// <summary>Provides an extension method that registers fencing for a <see cref="DbContext"/>.</summary>
 public static class DbContextFencingServiceCollectionExtensions
 {
     /// <summary>
-    /// Lets endpoints and messages be <c>[Fenced&lt;TContext&gt;]</c>, and stores the answers of idempotent requests in the context's database.
-    /// With <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, it fences every locked request in the application's own transactions.
-    /// Call it before or after the registration of the context and of the locks. The model needs <c>AddLockingTables</c>. Prefer
+    /// Enables <c>[Fenced&lt;TContext&gt;]</c> on endpoints and messages, and stores the responses of idempotent requests in the context's database. With
+    /// <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, it also fences every locked request in application-managed transactions. The context and
+    /// the lock provider can be registered before or after this call. The model must include the tables of <c>AddLockingTables</c>. Prefer
     /// <c>builder.AddFence&lt;TContext&gt;()</c>.
     /// </summary>
-    /// <typeparam name="TContext">The context.</typeparam>
-    /// <param name="services">The services.</param>
-    /// <param name="configure">Sets the options. It runs at once.</param>
+    /// <typeparam name="TContext">The type of the context.</typeparam>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A delegate that configures the options. It's invoked immediately.</param>
     /// <exception cref="ArgumentOutOfRangeException">An option is outside its range.</exception>
-    /// <exception cref="InvalidOperationException">An earlier call for this context has set the options.</exception>
+    /// <exception cref="InvalidOperationException">A previous call has already configured this context, or the options conflict with each other.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddFencing<TContext>(this IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
         where TContext : DbContext =>
@@ -37,10 +37,12 @@ public static class DbContextFencingServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } earlier)
         {
-            // After AddFencing, AddFence would leave the context without the fence that it promises.
+            // AddFence must not be ignored after AddFencing, because the context would then lack the automatic fence.
             var isSame = !options.IsRecommended || earlier.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
-            return configure is null && isSame ? services : throw new InvalidOperationException(
-                $"AddFence or AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
+            if (configure is null && isSame)
+                return services;
+
+            throw new InvalidOperationException($"AddFence or AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
         }
 
         configure?.Invoke(options);
@@ -64,7 +66,7 @@ public static class DbContextFencingServiceCollectionExtensions
             services.AddHostedService<StartupCheckService>();
         }
 
-        // A lock provider registers its store only if there is none, and the last registration wins.
+        // A lock provider registers its store only if there is none. If it has already done so, this later registration takes precedence.
         if (options.StoreAnswers
             && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsStoreOfProvider))
             services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();

@@ -4,19 +4,19 @@ using RedisLocking;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Sets up the fence of a <see cref="DbContext"/> in the recommended way.</summary>
+/// <summary>Provides extension methods that add fencing to a <see cref="DbContext"/> with the recommended options.</summary>
 public static class FenceHostBuilderExtensions
 {
     /// <summary>
-    /// Lets the database refuse the write of a <c>[Locked]</c> endpoint or message if a later holder of its lock has overtaken it. The
-    /// handlers stay as they are. It adds two tables to the model, so add a migration. Their old rows are removed in the background.
+    /// Makes the database reject the writes of a <c>[Locked]</c> endpoint or message after a newer holder of its lock has recorded its fencing token.
+    /// Handlers need no changes. This method adds two tables to the model, so add a migration. Old rows are removed from these tables in the background.
     /// </summary>
-    /// <typeparam name="TContext">The context, as the handlers get it from the container.</typeparam>
-    /// <param name="builder">The builder of the host. The context and the locks may be added before or after.</param>
-    /// <param name="configure">Sets the options.</param>
-    /// <remarks>A handler that saves several times also needs a transaction, or <see cref="FencedAttribute{TContext}"/>.</remarks>
+    /// <typeparam name="TContext">The context type that the handlers resolve from the container.</typeparam>
+    /// <param name="builder">The host builder. The context and the lock provider can be registered before or after this call.</param>
+    /// <param name="configure">A delegate that configures the options.</param>
+    /// <remarks>A handler that saves more than once also needs a transaction, or <see cref="FencedAttribute{TContext}"/>.</remarks>
     /// <exception cref="ArgumentOutOfRangeException">An option is outside its range.</exception>
-    /// <exception cref="InvalidOperationException">An earlier call for this context has set the options.</exception>
+    /// <exception cref="InvalidOperationException">A previous call has already configured this context, or the options conflict with each other.</exception>
     public static IHostApplicationBuilder AddFence<TContext>(this IHostApplicationBuilder builder, Action<DbContextFencingOptions>? configure = null)
         where TContext : DbContext
     {

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Diagnostics;
 
-/// <summary>What fencing logs about a request, in the category of its adapter. The ids are stable, because alerts may use them.</summary>
+/// <summary>
+/// Defines the log events of fencing. Request events use the category of the request's adapter. The IDs are stable, because alerts can depend on them.
+/// </summary>
 internal static partial class FencingLog
 {
     /// <summary>The category of the events that don't belong to a request.</summary>
@@ -12,22 +14,22 @@ internal static partial class FencingLog
         "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone. That fences only under [Locked], and not under [Idempotent]";
 
     [LoggerMessage(101, LogLevel.Warning,
-        "{Request} commits a transaction of {Context} inside its fenced one. That commit only releases a savepoint, so an event or a mail that "
-        + "follows it may announce data that is never committed. To commit for real, " + OwnTransactions)]
+        "{Request} commits a transaction of {Context} inside its fenced transaction. That commit only releases a savepoint, so an event or an email "
+        + "that follows it might announce data that is never committed. To commit immediately, " + OwnTransactions)]
     public static partial void InnerCommit(ILogger logger, string request, string context);
 
     [LoggerMessage(102, LogLevel.Warning,
-        "{Request} has answered with an error, so its fenced transaction discards what it has written with {Context}, such as a count of failed "
+        "{Request} returned an error response, so its fenced transaction discards what it has written with {Context}, such as a count of failed "
         + "logins. To keep such writes, " + OwnTransactions)]
     public static partial void WritesDiscarded(ILogger logger, string request, string context);
 
     [LoggerMessage(103, LogLevel.Warning,
-        "{Request} sends raw SQL through a second {Context}, beside its fenced transaction. If that SQL writes, the fence does not cover it. "
+        "{Request} sends raw SQL through a second {Context}, outside of its fenced transaction. If that SQL writes, the fence does not cover it. "
         + "Use the context of the request's scope")]
     public static partial void RawSqlBeside(ILogger logger, string request, string context);
 
     [LoggerMessage(104, LogLevel.Warning,
-        "{Request} saves a {Entity} that was loaded before its lock, so it may overwrite what an earlier holder has written since. Load it under "
+        "{Request} saves a {Entity} that was loaded before its lock, so it might overwrite a change made by a previous lock holder. Load it under "
         + "the lock, after ChangeTracker.Clear(), or load it with AsNoTracking() before the lock")]
     public static partial void LoadedBeforeLock(ILogger logger, string request, string entity);
 
@@ -38,13 +40,13 @@ internal static partial class FencingLog
     public static partial void UnguardedSql(ILogger logger, string request, string context);
 
     [LoggerMessage(106, LogLevel.Warning,
-        "{Request} writes with {Context} under a reader's lock or a permit. Such a write is not fenced, because the holders would refuse each "
-        + "other's tokens. Take a mutex or the writer's lock")]
+        "{Request} writes with {Context} under a read lock or a semaphore permit. Such a write is not fenced, because concurrent holders would "
+        + "reject each other's fencing tokens. Use a mutex or a write lock")]
     public static partial void ManyHolders(ILogger logger, string request, string context);
 
     [LoggerMessage(107, LogLevel.Warning,
         "Fencing has replaced the transaction manager {Manager} of {Context}, because a context can have only one. Remove that library's "
-        + "manager, or guard with SqlFence in place of AddFencing")]
+        + "manager, or guard the transactions with SqlFence instead of AddFence")]
     public static partial void ManagerReplaced(ILogger logger, string manager, string context);
 
     [LoggerMessage(109, LogLevel.Warning,
@@ -54,9 +56,9 @@ internal static partial class FencingLog
     public static partial void SecondCommit(ILogger logger, string request, string context);
 
     [LoggerMessage(110, LogLevel.Warning,
-        "{Request} writes with {Context} after a read that its lease had not claimed, so an earlier holder may have written in between. It has "
-        + "read through a read-only connection, in a transaction that was rolled back, or after SQL that EF Core does not see had changed the "
-        + "schema. Read what you change through the context that writes, after its tenant is chosen")]
+        "{Request} writes with {Context} after a read for which no fencing token was recorded, so a previous holder might have written in between. "
+        + "The read used a read-only connection, was in a transaction that was rolled back, or followed SQL that changed the schema without EF Core. "
+        + "Read the data that you change through the context that writes it, after its tenant is selected")]
     public static partial void ReadUnclaimed(ILogger logger, string request, string context);
 
     [LoggerMessage(111, LogLevel.Warning,
@@ -70,8 +72,8 @@ internal static partial class FencingLog
     public static partial void NoFenceTable(ILogger logger, string request, string context);
 
     [LoggerMessage(113, LogLevel.Warning,
-        "{Request} has ended before a {Context} that it had used is saved, so that save is not fenced. Only the context of the request's scope "
-        + "keeps the lock. Save before the handler returns, or take the lock in the background work")]
+        "{Request} completed before a {Context} that it had used was saved, so that save is not fenced. Only the context of the request's scope "
+        + "defers the release of the lock. Save before the handler returns, or acquire the lock in the background work")]
     public static partial void SavedAfterRequest(ILogger logger, string request, string context);
 
     [LoggerMessage(114, LogLevel.Information, "{Context} runs without its fence, because the test has given it a provider or options that cannot be fenced")]
@@ -81,7 +83,7 @@ internal static partial class FencingLog
     public static partial void StatementFailed(ILogger logger, string request, string remedy);
 
     [LoggerMessage(116, LogLevel.Warning,
-        "{Request} reads with {Context} for the second time under a reader's lock. That lock is not fenced, so a paused writer can commit between the "
+        "{Request} reads with {Context} for the second time under a read lock. That lock is not fenced, so a paused writer can commit between the "
         + "two reads. If they must agree, pass RepeatableRead or Snapshot to BeginTransaction, and read in that one transaction")]
     public static partial void SecondRead(ILogger logger, string request, string context);
 

@@ -4,7 +4,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>Guards the transaction of a context, and makes what the context tracks as current as what it reads from then on.</summary>
+/// <summary>Guards the transaction of a context, and reloads its tracked entities so that they are as current as the results of later queries.</summary>
 internal static class ContextGuard
 {
     public static async Task RunAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
@@ -28,8 +28,10 @@ internal static class ContextGuard
         }
     }
 
-    /// <summary>Saves the changes that were made under an earlier lock of the transaction, because a reload would lose them.</summary>
-    /// <exception cref="InvalidOperationException">There is no earlier lock, or a change was given up or would overwrite that of another transaction.</exception>
+    /// <summary>Saves the changes that were made under a previous lock of the transaction, because a reload would discard them.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The transaction has no previous lock, or a change was abandoned or would overwrite a change of another transaction.
+    /// </exception>
     public static async Task SaveEarlierChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)
     {
         if (TrackedEntities.Unsaved(watch.Context) is not [_, ..] unsaved)
@@ -41,7 +43,8 @@ internal static class ContextGuard
         if (refused.Count > 0)
         {
             throw new InvalidOperationException(
-                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(refused)}. They may rest on data that an earlier holder has changed since, or be left from a failed save or a rollback. "
+                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(refused)}. "
+                + "They might be based on data that a previous lock holder has since changed, or remain from a failed save or a rollback. "
                 + "Make them after the guard, or save or discard them before it.");
         }
 
@@ -49,7 +52,7 @@ internal static class ContextGuard
         await watch.Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Repeats the guards that a rollback to a savepoint has undone, because the caller still relies on them.</summary>
+    /// <summary>Runs the guards again that a rollback to a savepoint has undone, because the caller still relies on them.</summary>
     public static async Task RepeatAsync(TransactionWatch watch, string savepoint, CancellationToken cancellationToken)
     {
         try
@@ -69,11 +72,11 @@ internal static class ContextGuard
 
     private static async Task PassAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
-        // A limit that cannot be taken off again would end the next user of the pooled connection.
+        // Don't set an idle limit that can't be removed, because it would terminate the connection for its next user in the pool.
         var staysOnConnection = watch.Tables.Provider.HasSessionIdleLimit;
         var idleLimit = staysOnConnection && watch.RemoveAtEnd is null ? null : DbContextFencingOptions.LimitFor(lease, watch.IdleLimit);
 
-        // The driver keeps the physical connection for a scope, also while EF has closed it.
+        // In a TransactionScope, the driver retains the physical connection even while EF Core has closed it.
         var database = watch.Context.Database;
         if (watch.Local is null)
             await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);

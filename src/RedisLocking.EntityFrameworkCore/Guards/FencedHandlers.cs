@@ -4,22 +4,24 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>Finds the fenced handlers that the current flow runs in, so that its other contexts can be recognized.</summary>
+/// <summary>Finds the <c>[Fenced]</c> handlers of the current async flow, so that commands of other contexts can be related to their transactions.</summary>
 internal static class FencedHandlers
 {
     public static bool Any => RunningRequest.Find(static request => request.DatabaseState is TransactionWatch { HasHandler: true }) is not null;
 
-    /// <summary>The fenced transaction that the context has joined with <c>UseTransaction</c>.</summary>
+    /// <summary>Returns the fenced transaction that the context has joined with <c>UseTransaction</c>, or null.</summary>
     public static TransactionWatch? JoinedBy(DbContext? context, DbTransaction? transaction) =>
         transaction is null ? null : Find(watch => !ReferenceEquals(watch.Context, context) && watch.Local == transaction);
 
-    /// <summary>Whether a fenced handler runs in the database of the context. Then the context is in its transaction, or may not write.</summary>
+    /// <summary>
+    /// Returns whether a <c>[Fenced]</c> handler is running in the context's database. If so, the context can write only in that handler's transaction.
+    /// </summary>
     public static bool Covers(DbContext context) => Find(watch => watch.IsInDatabaseOf(context)) is not null;
 
-    /// <summary>The fenced transaction of another context in the same database.</summary>
+    /// <summary>Returns the fenced transaction of another context in the same database, or null.</summary>
     public static TransactionWatch? Beside(DbContext context) => Find(watch => !ReferenceEquals(watch.Context, context) && watch.IsInDatabaseOf(context));
 
-    /// <summary>Refuses a write that the fence would not cover, and that could wait for the handler's transaction.</summary>
+    /// <summary>Rejects a write outside of the handler's transaction. The fence wouldn't cover it, and it could deadlock with that transaction.</summary>
     public static void ThrowIfBeside(DbContext? context, DbTransaction? transaction)
     {
         if (JoinedBy(context, transaction) is { } joined)

@@ -7,7 +7,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>Sees that each write goes into the guarded transaction, and that no half of a save stays in it.</summary>
+/// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
 internal sealed class HandlerWrites(TransactionWatch watch)
 {
     private bool _isBegunForHandler;
@@ -15,21 +15,28 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     private bool _hasSentRawSql;
     private bool _isProbed;
 
-    /// <summary>Whether the handler has written through EF.</summary>
+    /// <summary>Gets whether the handler has written through EF Core.</summary>
     public bool Any { get; private set; }
 
-    /// <summary>Call it before a fenced handler.</summary>
-    /// <param name="isBegunForHandler">Whether the transaction was begun for it. Without us, each of its saves would then be atomic.</param>
-    public void Begin(bool isBegunForHandler) => (_isBegunForHandler, Any) = (isBegunForHandler, false);
+    /// <summary>Call this before a <c>[Fenced]</c> handler runs.</summary>
+    /// <param name="isBegunForHandler">Whether the library began the transaction for the handler. If so, the handler expects each save to be atomic.</param>
+    public void Begin(bool isBegunForHandler)
+    {
+        _isBegunForHandler = isBegunForHandler;
+        Any = false;
+    }
 
-    /// <summary>Call it before a save with changes. A refusal of its command would be a <see cref="DbUpdateException"/>, like a duplicate.</summary>
+    /// <summary>
+    /// Call this before a save that has changes. If its command were rejected instead, EF Core would throw a <see cref="DbUpdateException"/>, as it does for
+    /// a duplicate key.
+    /// </summary>
     public void BeforeSave()
     {
         ThrowIfEndedAsync().GetAwaiter().GetResult();
         _isProbed = true;
     }
 
-    /// <summary>Call it before each command that may write. It blocks, because that hook of EF is synchronous.</summary>
+    /// <summary>Call this before each command that might write. It blocks, because the interceptor method that calls it is synchronous.</summary>
     public void BeforeCommand(CommandSource source, string sql)
     {
         var isSave = source == CommandSource.SaveChanges;
@@ -42,26 +49,32 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         Any |= !isSave && RawSql.EffectOf(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
     }
 
-    public void NoteSaved(int entities) => (_isSaveUnderWay, _isProbed, Any) = (false, false, Any || entities > 0);
+    public void NoteSaved(int entities)
+    {
+        _isSaveUnderWay = false;
+        _isProbed = false;
+        Any |= entities > 0;
+    }
 
-    /// <summary>Call it when EF has rolled a save back to its savepoint.</summary>
+    /// <summary>Call this when EF Core has rolled a failed save back to its savepoint.</summary>
     public void NoteSaveWhole() => _isSaveUnderWay = false;
 
-    /// <summary>Call it when a save has failed or was cancelled.</summary>
+    /// <summary>Call this when a save has failed or was canceled.</summary>
     public void NoteSaveStopped()
     {
         var isHalf = _isSaveUnderWay && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
-        (_isSaveUnderWay, _isProbed) = (false, false);
+        _isSaveUnderWay = false;
+        _isProbed = false;
         if (isHalf && TrackedEntities.Unsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count()) > 1)
         {
             watch.Fail(new InvalidOperationException(
-                $"A save of several rows in {watch.Context.GetType().Name} has stopped, and EF has not undone its first part, so nothing is committed. "
-                + "EF undoes no save that is cancelled, and none with AutoSavepointsEnabled = false or MultipleActiveResultSets=true. "
+                $"A save of multiple rows in {watch.Context.GetType().Name} was interrupted, and EF Core has not undone its first part, so nothing is "
+                + "committed. EF Core does not undo a save that is canceled, or any save with AutoSavepointsEnabled = false or MultipleActiveResultSets=true. "
                 + "Let the exception leave the handler."));
         }
     }
 
-    // The driver does not notice a deadlock inside a reader, or SQL that commits. Each later write would commit by itself.
+    // The driver doesn't detect a deadlock inside a reader, or raw SQL that commits. Each later write would then autocommit.
     private async Task ThrowIfEndedAsync()
     {
         var provider = watch.Tables.Provider;

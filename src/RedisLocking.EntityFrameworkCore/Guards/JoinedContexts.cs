@@ -5,7 +5,9 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>The other contexts that have joined a fenced transaction with <c>UseTransaction</c>. They too may track entities from before a lock.</summary>
+/// <summary>
+/// Tracks the other contexts that have joined a fenced transaction with <c>UseTransaction</c>. They can also track entities that were loaded before a lock.
+/// </summary>
 internal sealed class JoinedContexts(TransactionWatch watch)
 {
     private readonly HashSet<TrackingHistory> _contexts = [];
@@ -16,7 +18,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         return _contexts.Add(joined) ? RefreshAsync(joined, isFirstGuard: true, cancellationToken) : Task.CompletedTask;
     }
 
-    /// <summary>Call it after the guard of a further lock.</summary>
+    /// <summary>Reloads the entities of the joined contexts. Call this after the guard of an additional lock.</summary>
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
         _contexts.RemoveWhere(HasLeft);
@@ -24,7 +26,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
             await RefreshAsync(joined, isFirstGuard: false, cancellationToken).ConfigureAwait(false);
     }
 
-    // A reload would discard unsaved changes, and only the application may save them. So such a context must be current already.
+    // A context with unsaved changes can't be reloaded, because that would discard them, and only the application may save them. Its entities must therefore
+    // already be current.
     private static async Task<List<string>> FindStaleAsync(TrackingHistory joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
     {
         var overwriting = new StaleChanges(joined, unsaved, new SavedMembers());
@@ -37,7 +40,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     {
         try
         {
-            (joined.IsGuarded, joined.OnRefusal) = (true, watch.Fail);
+            joined.IsGuarded = true;
+            joined.OnRefusal = watch.Fail;
             var unsaved = TrackedEntities.Unsaved(joined.Context);
             if (unsaved.Count == 0)
             {

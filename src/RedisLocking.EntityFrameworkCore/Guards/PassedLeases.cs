@@ -2,7 +2,9 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>The leases that have passed the fence in a transaction. A rollback to a savepoint undoes the guards that followed it.</summary>
+/// <summary>
+/// Tracks the leases whose guards have succeeded in a transaction. A rollback to a savepoint undoes the guards that ran after that savepoint.
+/// </summary>
 internal sealed class PassedLeases
 {
     private readonly List<ILockLease> _leases = [];
@@ -13,7 +15,7 @@ internal sealed class PassedLeases
 
     public ILockLease? First => _leases.FirstOrDefault();
 
-    /// <summary>Whether all locks of the lease have passed, so that their next holder waits for the transaction.</summary>
+    /// <summary>Returns whether all locks of the lease are guarded, so that their next holder waits for the transaction.</summary>
     public bool Includes(ILockLease lease) => !lease.Flatten().Except(_leases.SelectMany(passed => passed.Flatten())).Any();
 
     public void Add(ILockLease lease)
@@ -24,10 +26,10 @@ internal sealed class PassedLeases
 
     public void NoteSavepoint(string name) => _savepoints[name] = _leases.Count;
 
-    /// <summary>Notes that the handler has ended whose leases have passed after the savepoint. No code relies on them any more.</summary>
+    /// <summary>Marks the leases that were guarded after the savepoint as released. Their handler has completed, so no code relies on them anymore.</summary>
     public void NoteReleased(string savepoint) => _released.UnionWith(_leases[CountAt(savepoint)..]);
 
-    /// <summary>Removes the leases that passed after a savepoint, and returns those that are still in use.</summary>
+    /// <summary>Removes the leases that were guarded after a savepoint, and returns those that are still in use.</summary>
     public List<ILockLease> TakeAfter(string savepoint)
     {
         var kept = CountAt(savepoint);
@@ -36,6 +38,6 @@ internal sealed class PassedLeases
         return undone.FindAll(lease => !_released.Contains(lease));
     }
 
-    // A savepoint that is not known is older than all leases.
+    // An unknown savepoint was created before the first guard.
     private int CountAt(string savepoint) => Math.Min(_savepoints.GetValueOrDefault(savepoint), _leases.Count);
 }

@@ -4,9 +4,11 @@ using RedisLocking.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>A transaction that a fenced handler has begun. Its commit lasts only if the fenced transaction commits.</summary>
+/// <summary>
+/// Represents a transaction that a <c>[Fenced]</c> handler has begun, as a savepoint. Its commit takes effect only if the fenced transaction commits.
+/// </summary>
 /// <param name="inner">The fenced transaction.</param>
-/// <param name="watch">Its watch.</param>
+/// <param name="watch">The watch of the fenced transaction.</param>
 internal sealed class SavepointTransaction(IDbContextTransaction inner, TransactionWatch watch) : WrappedTransaction(inner)
 {
     private readonly string _name = FormattableString.Invariant($"fenced_{watch.Savepoints.Count}");
@@ -66,7 +68,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         }
     }
 
-    // If the rollback fails, the whole transaction must. The failure is thrown at the next use, and hides no exception here.
+    // If the rollback fails, the whole transaction must fail. The exception is thrown on the next use, so that it doesn't hide another exception here.
     public override async ValueTask DisposeAsync()
     {
         try
@@ -97,7 +99,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         return true;
     }
 
-    // The end of a savepoint also ends those inside it.
+    // Ending a savepoint also ends the savepoints that are nested in it.
     private void Leave() => Open.RemoveRange(Open.IndexOf(this), Open.Count - Open.IndexOf(this));
 
     private void ThrowIfEnded()

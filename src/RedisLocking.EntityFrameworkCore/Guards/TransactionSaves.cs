@@ -4,23 +4,26 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>
-/// The saves of a transaction, and what a rollback to a savepoint does to them. A guard saves changes without a call of the application.
-/// If those are older than the savepoint, the application still expects them after the rollback, but EF takes them for saved.
-/// </summary>
+/// <summary>Tracks the saves of a transaction, and how a rollback to a savepoint affects them.</summary>
+/// <remarks>
+/// A guard can save changes on the application's behalf. If those changes were made before the savepoint, the application still expects them after the
+/// rollback, but EF Core considers them saved.
+/// </remarks>
 internal sealed class TransactionSaves(DbContext context)
 {
     private readonly Dictionary<string, Savepoint> _savepoints = new(StringComparer.OrdinalIgnoreCase);
 
-    // An interceptor can save inside a save. EF reports no end of a cancelled save, so that one stays below the later ones.
+    // A stack, because an interceptor can save during a save. EF Core raises no event for a canceled save, so its entry remains below the later ones.
     private readonly Stack<SavedMembers> _running = [];
 
     public SavedMembers Saved { get; private set; } = new();
 
-    /// <summary>Whether a save has failed or a savepoint was rolled back, so that the change tracker may show what the database lacks.</summary>
+    /// <summary>
+    /// Gets or sets whether a save has failed or a savepoint was rolled back, so that the change tracker might have values that the database doesn't.
+    /// </summary>
     public bool HasUndoneWrites { get; set; }
 
-    /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
+    /// <summary>Gets the entities whose changes the application has abandoned, because a save failed or a savepoint was rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
     public void NoteSavepoint(string name) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.Objects(TrackedEntities.Unsaved(context)));
@@ -31,7 +34,7 @@ internal sealed class TransactionSaves(DbContext context)
         Abandoned.UnionWith(TrackedEntities.Unsaved(context).Select(entry => entry.Entity));
     }
 
-    /// <summary>Call it before a guard saves.</summary>
+    /// <summary>Call this before a guard saves pending changes.</summary>
     public void NoteSaveOfGuard(List<EntityEntry> unsaved)
     {
         foreach (var savepoint in _savepoints.Values)
@@ -61,17 +64,20 @@ internal sealed class TransactionSaves(DbContext context)
             savepoint.Unsaved.Clear();
     }
 
-    /// <summary>Forgets the saves after a savepoint, and describes the older changes that are lost with them. Returns null if there are none.</summary>
+    /// <summary>
+    /// Discards the saves after a savepoint. Returns a description of the changes from before the savepoint that are lost with them, or null if there are
+    /// none.
+    /// </summary>
     public string? RollBackTo(string name)
     {
-        // A savepoint that is not known is older than the first guard.
+        // An unknown savepoint was created before the first guard.
         var savepoint = _savepoints.GetValueOrDefault(name);
         Saved = savepoint?.Saved.Copy() ?? new SavedMembers();
         return savepoint?.OlderChanges;
     }
 
-    /// <param name="Saved">What was saved before it.</param>
-    /// <param name="Unsaved">The entities that had changes when it was created, until the next save.</param>
+    /// <param name="Saved">The members that were saved before the savepoint.</param>
+    /// <param name="Unsaved">The entities that had changes when the savepoint was created. The next save clears this set.</param>
     private sealed record Savepoint(SavedMembers Saved, HashSet<object> Unsaved)
     {
         public string? OlderChanges { get; set; }

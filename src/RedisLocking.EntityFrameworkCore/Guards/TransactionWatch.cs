@@ -11,10 +11,11 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>
-/// Keeps a context from working outside of its guarded transaction. If that has failed, EF would drop it, open a new connection, and commit
-/// each statement. So the first failure is thrown again at every use, until the owner of the transaction has ended it.
-/// </summary>
+/// <summary>Prevents a context from working outside of its guarded transaction.</summary>
+/// <remarks>
+/// After a failure, EF Core would discard the transaction, open a new connection, and autocommit each statement. The first failure is therefore rethrown on
+/// every use until the owner of the transaction ends it.
+/// </remarks>
 internal sealed class TransactionWatch
 {
     private readonly IRelationalConnection _relational;
@@ -25,12 +26,18 @@ internal sealed class TransactionWatch
     private bool _hasSeenError;
     private bool _hasEnded;
 
-    /// <summary>Starts to watch the transaction or the scope that the context has now.</summary>
+    /// <summary>Initializes a watch for the context's current transaction or <c>TransactionScope</c>.</summary>
     public TransactionWatch(IRelationalConnection relational, TrackingHistory history)
     {
-        (_relational, _local, _connectionString) = (relational, relational.CurrentTransaction, relational.ConnectionString);
-        (Context, History, Tables) = (history.Context, history, LockingTables.Of(history.Context));
-        (Connection, Saves, Writes) = (relational.DbConnection, new TransactionSaves(Context), new HandlerWrites(this));
+        _relational = relational;
+        _local = relational.CurrentTransaction;
+        _connectionString = relational.ConnectionString;
+        Context = history.Context;
+        History = history;
+        Tables = LockingTables.Of(history.Context);
+        Connection = relational.DbConnection;
+        Saves = new TransactionSaves(Context);
+        Writes = new HandlerWrites(this);
         Local = _local?.GetDbTransaction();
         Scope = _local is null ? Transaction.Current : null;
         history.OnRefusal = Fail;
@@ -48,20 +55,22 @@ internal sealed class TransactionWatch
 
     public DbConnection Connection { get; }
 
-    /// <summary>The transaction, unless it is that of a <see cref="Scope"/>.</summary>
+    /// <summary>Gets the underlying transaction, or null if the transaction is a <see cref="Scope"/>.</summary>
     public DbTransaction? Local { get; }
 
     public Transaction? Scope { get; }
 
-    /// <summary>The option of <c>AddFencing</c> or of <c>UseFencing</c>.</summary>
+    /// <summary>Gets or sets the idle limit that was passed to <c>AddFence</c>, <c>AddFencing</c> or <c>UseFencing</c>.</summary>
     public TimeSpan? IdleLimit { get; set; }
 
-    /// <summary>Takes an idle limit off the connection after the transaction. Null if the end of the transaction cannot be seen.</summary>
+    /// <summary>
+    /// Gets a callback that schedules the removal of an idle limit after the transaction. It's null if the end of the transaction can't be observed.
+    /// </summary>
     public Action<IAsyncDisposable>? RemoveAtEnd { get; init; }
 
     public PassedLeases Passed { get; } = new();
 
-    /// <summary>Whether a fenced handler runs. It does not own the transaction, so it cannot end the watch.</summary>
+    /// <summary>Gets or sets whether a <c>[Fenced]</c> handler is running. The handler doesn't own the transaction, so it can't end the watch.</summary>
     public bool HasHandler { get; set; }
 
     public Exception? Failure => _failure?.SourceException;
@@ -74,7 +83,7 @@ internal sealed class TransactionWatch
 
     public HandlerWrites Writes { get; }
 
-    /// <summary>The transactions that the fenced handler has begun and not ended, the innermost last.</summary>
+    /// <summary>Gets the transactions that the <c>[Fenced]</c> handler has begun and not yet ended, with the innermost one last.</summary>
     public List<SavepointTransaction> Savepoints { get; } = [];
 
     public JoinedContexts Joined => field ??= new JoinedContexts(this);
@@ -83,7 +92,8 @@ internal sealed class TransactionWatch
 
     private bool IsCurrent => _local is null ? IsInScope() : _relational.CurrentTransaction == _local;
 
-    // EF drops a transaction whose connection is lost in the same way as its owner would. Only End tells that it was the owner.
+    // EF Core clears its current transaction both when the connection is lost and when the owner ends it. After a lost connection, only a call to End shows
+    // that the owner has ended it.
     private bool IsOver => !HasHandler && (_hasLostConnection ? !IsSameRental() : !IsCurrent);
 
     /// <summary>Ends the watch if its transaction is over, and returns whether it has ended.</summary>
@@ -112,7 +122,9 @@ internal sealed class TransactionWatch
 
     public void Fail(Exception failure) => _failure ??= ExceptionDispatchInfo.Capture(failure);
 
-    /// <summary>Replaces the lost connection as the reason, if the fence has closed it after a refusal.</summary>
+    /// <summary>
+    /// Sets the failure, replacing any previous one. If the fence has closed the connection after a rejection, the rejection is the real cause.
+    /// </summary>
     public void Refuse(Exception refusal) => _failure = ExceptionDispatchInfo.Capture(refusal);
 
     public void NoteError() => _hasSeenError = true;
@@ -122,10 +134,15 @@ internal sealed class TransactionWatch
         if (_failure is null && IsDisconnected)
             LoseConnection();
         if (_failure is null && !(IsCurrent && IsOpenForDriver() && Transaction.Current == Scope))
-            Fail(new InvalidOperationException($"The guarded transaction of {Name} was ended or left before its work was done. Let its owner commit it, and begin no TransactionScope inside it."));
+        {
+            Fail(new InvalidOperationException(
+                $"The guarded transaction of {Name} was ended or left before its work was done. "
+                + "Let its owner commit it, and do not create a TransactionScope inside it."));
+        }
+
         _failure?.Throw();
 
-        // EF's hooks are synchronous. This blocks only once after an error.
+        // The interceptor methods that call this are synchronous. It blocks only once after each error.
         if (_hasSeenError)
             ProbeAsync().GetAwaiter().GetResult();
     }
@@ -135,7 +152,9 @@ internal sealed class TransactionWatch
         + "that the application caught, or SQL of the handler has committed, as a procedure or TRUNCATE can.",
         cause);
 
-    /// <summary>Asks the database whether the transaction still exists. After a deadlock, MySQL and SQL Server would commit each statement.</summary>
+    /// <summary>
+    /// Checks that the transaction still exists in the database. After a deadlock, MySQL and SQL Server would autocommit each later statement.
+    /// </summary>
     [SuppressMessage("Security", "CA2100", Justification = "The probe is a constant.")]
     public async Task ProbeAsync()
     {
@@ -146,7 +165,8 @@ internal sealed class TransactionWatch
         var command = Connection.CreateCommand();
         await using (command.ConfigureAwait(false))
         {
-            (command.Transaction, command.CommandText) = (Local, probe);
+            command.Transaction = Local;
+            command.CommandText = probe;
             try
             {
                 await command.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
@@ -216,7 +236,7 @@ internal sealed class TransactionWatch
         Saves.NoteSaveFailed();
     }
 
-    // This also stops Dapper, and a context without interceptors. It must not throw, because some drivers would stay open.
+    // This also blocks Dapper and contexts without the interceptors. It must not throw, because some drivers would leave the connection open.
     private void OnStateChange(object? sender, StateChangeEventArgs change)
     {
         if (IsOver)

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>A transaction as the application sees it. A subclass says what its end means.</summary>
+/// <summary>The base class of the transactions that the application sees. Derived classes define what a commit and a rollback do.</summary>
 internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
     public IDbContextTransaction Inner => inner;
@@ -75,9 +75,10 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
         if (watch.Saves.RollBackTo(savepoint) is not { } lost)
             return ContextGuard.RepeatAsync(watch, savepoint, cancellationToken);
 
-        // It is thrown at the next use, because here it would hide the reason for the rollback.
+        // The exception is thrown on the next use, because here it would hide the reason for the rollback.
         watch.Fail(new InvalidOperationException(
-            $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lost}. The guard of a nested lock had saved them after it, so nothing is committed. "
+            $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lost}. "
+            + "The guard of a nested lock had saved them after it, so nothing is committed. "
             + "Call SaveChangesAsync before BeginTransaction or CreateSavepoint, or make the changes after it."));
         return Task.CompletedTask;
     }

@@ -4,7 +4,7 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>An interceptor of <c>GuardOwnTransactions</c>. Its synchronous hooks block, because the fence is asynchronous.</summary>
+/// <summary>The base class of the interceptors for <c>GuardOwnTransactions</c>. Their synchronous methods block, because the fence is asynchronous.</summary>
 internal abstract class FenceInterceptor
 {
     protected static ContextFence? FenceOf(DbContext? context) => context is null ? null : ContextState.Of(context).Fence;

@@ -10,18 +10,20 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Tells a context's state of its commands, and refuses those that would run beside a guarded transaction.</summary>
+/// <summary>Reports each command to the <see cref="ContextState"/> of its context, and rejects commands that would bypass a guarded transaction.</summary>
 internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
-    // EF calls this for every kind of command, and before it opens a closed connection.
+    // EF Core calls this method for every kind of command, before it opens a closed connection.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
-        var (hasRawSql, ignoresFilters) = (QueryTags.Remove(result, QueryTags.RawSql), QueryTags.Remove(result, QueryTags.IgnoresFilters));
+        var hasRawSql = QueryTags.Remove(result, QueryTags.RawSql);
+        var ignoresFilters = QueryTags.Remove(result, QueryTags.IgnoresFilters);
         if (eventData.Context is not { } context)
             return result;
 
-        // A migration may be the one that creates the fence table.
-        var (state, source) = (ContextState.Of(context), eventData.CommandSource);
+        // A migration doesn't register the context with the request, because it might be the one that creates the fence table.
+        var state = ContextState.Of(context);
+        var source = eventData.CommandSource;
         state.HasRawSql = hasRawSql;
         state.Fence?.Opens.IsExpected = true;
         if (source != CommandSource.Migrations)
@@ -47,7 +49,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         if (steps.HasFlag(FenceSteps.CheckWrite))
             watch!.Writes.BeforeCommand(source, result.CommandText);
 
-        // The history starts at the first command, because entities are loaded before any guard.
+        // The history starts with the first command, because entities can be loaded before any guard runs.
         if (state.KeepsHistory && source is not (CommandSource.Migrations or CommandSource.Scaffolding))
             state.History.NoteCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
@@ -85,7 +87,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         return Task.CompletedTask;
     }
 
-    // The refusal of its command would arrive as a DbUpdateException, which handlers take for a duplicate.
+    // Reject the save here. If its command were rejected instead, EF Core would throw a DbUpdateException, which handlers often treat as a duplicate key.
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
         if (eventData.Context is { } context && FencedHandlers.Any && WatchOf(eventData) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
@@ -93,18 +95,21 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         return result;
     }
 
-    public ValueTask<InterceptionResult<int>> SavingChangesAsync(DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+    public ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
         new(SavingChanges(eventData, result));
 
-    // On SQLite, the begin itself would wait for the fenced transaction.
-    public InterceptionResult<DbTransaction> TransactionStarting(DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)
+    // Reject the transaction before it begins, because on SQLite, beginning it would wait for the fenced transaction.
+    public InterceptionResult<DbTransaction> TransactionStarting(
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)
     {
         FencedHandlers.ThrowIfBeside(eventData.Context, transaction: null);
         return result;
     }
 
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
-        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
+        CancellationToken cancellationToken = default) =>
         new(TransactionStarting(connection, eventData, result));
 
     private static TransactionWatch? WatchOf(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Watch;

@@ -12,9 +12,9 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Puts the interceptors and the transaction manager into the services of a context.</summary>
-/// <param name="settings">The settings.</param>
-/// <param name="isInTest">Whether a provider that cannot be fenced is left alone. Otherwise it is refused.</param>
+/// <summary>Adds the interceptors and the transaction manager to the internal services of a context.</summary>
+/// <param name="settings">The fencing options.</param>
+/// <param name="isInTest">Whether fencing is turned off for an unsupported provider. If false, such a provider causes an exception.</param>
 internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, bool isInTest) : IDbContextOptionsExtension
 {
     public DbContextFencingOptions Settings => settings;
@@ -23,10 +23,10 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
 
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
 
-    // The provider may be chosen after this extension. EF validates the finished options before it asks for the services.
+    // Set in Validate, because the provider can be configured after this extension. EF Core validates the final options before it builds the services.
     private bool IsLeftAlone { get; set; }
 
-    /// <summary>What an earlier call has set stays, unless this one sets it too.</summary>
+    /// <summary>Adds the extension to the options. The settings of a previous call are preserved unless this call also sets them.</summary>
     public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
     {
         var earlier = options.Options.FindExtension<FencingOptionsExtension>();
@@ -74,11 +74,11 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             _ = DatabaseProvider.Named(provider);
     }
 
-    // EF registers a factory that returns the connection.
+    // EF Core's default registration is a factory that returns the connection.
     private static bool IsForeign(ServiceDescriptor manager) =>
         manager.ImplementationType is not null || manager.ImplementationFactory?.Method.DeclaringType?.Assembly != typeof(IRelationalConnection).Assembly;
 
-    /// <summary>Shows the check at the start that another library had put in its own transaction manager.</summary>
+    /// <summary>Informs the startup check that fencing has replaced another library's transaction manager.</summary>
     internal sealed record ReplacedManager(string Name);
 
     private sealed class ExtensionInfo(FencingOptionsExtension extension) : DbContextOptionsExtensionInfo(extension)

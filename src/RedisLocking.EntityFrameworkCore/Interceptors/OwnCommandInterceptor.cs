@@ -9,7 +9,7 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Tells the <see cref="ContextFence"/> of a context of its commands.</summary>
+/// <summary>Reports the commands of a context to its <see cref="ContextFence"/>.</summary>
 internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterceptor
 {
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
@@ -107,7 +107,7 @@ internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterc
         }
         catch (LockLostException refusal) when (eventData.CommandSource == CommandSource.SaveChanges)
         {
-            // EF would put it into a DbUpdateException, which handlers take for a duplicate.
+            // EF Core would wrap the exception in a DbUpdateException, which handlers often treat as a duplicate key.
             context.SaveChangesFailed += Unwrap;
             throw;
 
@@ -123,7 +123,7 @@ internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterc
     private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false) =>
         FenceOf(context) is { } fence && fence.HasTransactionOf(command) ? fence.EndCommandAsync(hasFailed) : Task.CompletedTask;
 
-    // The reader must be closed before the commit. EF closes it again, which has no effect.
+    // The reader must be closed before the commit. EF Core closes it again, which has no effect.
     private static async Task AfterReaderAsync(DbCommand command, DataReaderClosingEventData eventData)
     {
         if (command.Transaction is null || FenceOf(eventData.Context) is not { } fence || !fence.HasTransactionOf(command))

@@ -10,13 +10,13 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Tells the <see cref="ContextFence"/> of a context when its connection opens, and who opens it.</summary>
+/// <summary>Reports to the <see cref="ContextFence"/> of a context when its connection opens, and whether EF Core or the application opened it.</summary>
 internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
 {
-    // That of SqlClient.
+    // The default command timeout of SqlClient.
     private const int UsualTimeoutSeconds = 30;
 
-    // Dapper opens the connection without EF. The context owns this connection, so the handler needs no removal.
+    // Dapper opens the connection without EF Core, which only this event reveals. The context owns the connection, so the handler doesn't need to be removed.
     public DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
     {
         var context = eventData.Context;
@@ -30,9 +30,9 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return result;
     }
 
-    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, to record the tokens with autocommit.
-    // EF does not close it again if an earlier user of a pooled context has left it open.
-    // The two hooks share no code, because a scope that is bound to its thread must be suppressed and restored on that thread.
+    // A connection enlists in a TransactionScope when it opens. To record the tokens with autocommit, it's first opened outside of the scope. It's then also
+    // closed directly, because EF Core doesn't close it if a previous user of a pooled context left it open. The synchronous and asynchronous methods share
+    // no code, because a thread-bound scope must be suppressed and restored on its own thread.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
     {
         if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
@@ -88,7 +88,7 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
         StateOf(eventData.Context, connection) is { } state ? AfterOpenAsync(state, cancellationToken) : Task.CompletedTask;
 
-    // For a connection that the application has created, whose event has no handler.
+    // Needed for a connection that the application has created, because ConnectionCreated hasn't subscribed to its StateChange event.
     public void ConnectionClosed(DbConnection connection, ConnectionEndEventData eventData) => AfterClose(eventData.Context);
 
     public Task ConnectionClosedAsync(DbConnection connection, ConnectionEndEventData eventData)
@@ -105,7 +105,7 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return Task.CompletedTask;
     }
 
-    // A provider opens further connections for a context, to create its database.
+    // A provider can open additional connections for a context, for example to create the database. Those are ignored.
     private static ContextState? StateOf(DbContext? context, DbConnection connection) =>
         context is not null && ContextState.Of(context) is { Fence: not null } state && state.Connection.DbConnection == connection ? state : null;
 
@@ -114,7 +114,8 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
 
     private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {
-        var (fence, opens) = (state.Fence!, state.Fence!.Opens);
+        var fence = state.Fence!;
+        var opens = fence.Opens;
         try
         {
             fence.NoteOpened();
@@ -134,7 +135,7 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         }
     }
 
-    // If a command breaks the connection, SqlClient closes it, and waits for the open that has raised this event. So the wait has a limit.
+    // If a command breaks the connection, SqlClient closes it and waits for the Open call that raised this event. The timeout breaks that deadlock.
     private static void AfterOpenByApplication(ContextState state)
     {
         var seconds = state.Connection.CommandTimeout ?? UsualTimeoutSeconds;

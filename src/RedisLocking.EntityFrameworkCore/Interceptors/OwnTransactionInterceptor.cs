@@ -6,7 +6,7 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Tells the <see cref="ContextFence"/> of a context of its transactions and saves.</summary>
+/// <summary>Reports the transactions and saves of a context to its <see cref="ContextFence"/>.</summary>
 internal sealed class OwnTransactionInterceptor : FenceInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
     public InterceptionResult<DbTransaction> TransactionStarting(
@@ -43,7 +43,7 @@ internal sealed class OwnTransactionInterceptor : FenceInterceptor, IDbTransacti
     public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default) =>
         FenceOf(eventData.Context)?.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
 
-    // Nothing waits for the release here, as in a synchronous Dispose of a transaction.
+    // A synchronous save doesn't wait for the release of the locks, just as a synchronous Dispose of a transaction doesn't.
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
         _ = ContextState.Find(eventData.Context)?.AfterSaveAsync();

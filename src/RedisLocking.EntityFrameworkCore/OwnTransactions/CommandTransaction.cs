@@ -5,9 +5,12 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// The transaction around one command that would commit by itself, so that it can hold the fence rows. EF does not know it, because a retrying
-/// strategy would refuse it. It also commits after a failure, because the database has then undone what it would have undone without it.
+/// Represents the hidden transaction around a single command that would otherwise autocommit. It allows the fence to lock the fence rows for that command.
 /// </summary>
+/// <remarks>
+/// The transaction isn't registered with EF Core, because a retrying execution strategy would reject it. It's committed even if the command fails, because by
+/// then the database has undone exactly what it would have undone with autocommit.
+/// </remarks>
 internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 {
     public GuardedTransaction Guarded { get; } = new(local) { IsHidden = true };
@@ -16,16 +19,17 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     public DbDataReader? Reader { get; set; }
 
-    /// <summary>Whether the command is raw SQL, which may have ended the transaction.</summary>
+    /// <summary>Gets or sets whether the command is raw SQL, which might have ended the transaction.</summary>
     public bool IsRaw { get; set; }
 
     /// <summary>The exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
     public LockLostException? WriteRejection { get; set; }
 
-    /// <summary>
-    /// Returns null if no transaction can begin. The application may have begun one on the connection without telling EF, which Npgsql allows.
-    /// SQL Server refuses while another command of the connection is being read.
-    /// </summary>
+    /// <summary>Begins a transaction for the command, or returns null if the connection doesn't allow one.</summary>
+    /// <remarks>
+    /// The application might have begun a transaction on the connection without EF Core, which Npgsql allows. SQL Server also rejects a new transaction while
+    /// a reader is open on the connection.
+    /// </remarks>
     public static async Task<CommandTransaction?> BeginAsync(DbCommand command, CancellationToken cancellationToken)
     {
         try
@@ -39,11 +43,13 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         }
     }
 
-    /// <summary>Lets the command commit in its own round trip. Its rows are then committed while they are read, as they are without us.</summary>
+    /// <summary>
+    /// Appends the commit to the command, which saves a round trip. As with autocommit, the write is then committed while its results are read.
+    /// </summary>
     [SuppressMessage("Security", "CA2100", Justification = "It only appends a constant.")]
     public void AppendCommit() => command.CommandText += "\n;COMMIT";
 
-    /// <summary>Lets the command run without the transaction.</summary>
+    /// <summary>Discards the transaction, so that the command runs without it.</summary>
     public Task GiveUpAsync()
     {
         command.Transaction = null;
@@ -51,8 +57,10 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         return DisposeAsync();
     }
 
-    /// <summary>Commits the transaction of the command, unless the fence has refused it.</summary>
-    /// <param name="hasFailed">Whether the command has an exception already, which no other must hide.</param>
+    /// <summary>Commits the transaction of the command, unless the fence has rejected it.</summary>
+    /// <param name="hasFailed">
+    /// Whether the command has already failed. If so, a failed commit doesn't throw, because that would hide the original exception.
+    /// </param>
     public async Task EndAsync(bool hasFailed)
     {
         Guarded.End();

@@ -5,8 +5,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Tells who opens the connection of a context. The application does that for SQL that EF does not see, such as that of Dapper.</summary>
-/// <remarks>EF opens the connection of a query before any interceptor sees that query. Only its check for concurrent use comes earlier.</remarks>
+/// <summary>
+/// Tracks whether EF Core or the application opens the connection of a context. The application does so to send SQL without EF Core, for example with Dapper.
+/// </summary>
+/// <remarks>
+/// EF Core opens the connection for a query before it calls any command interceptor. Only its concurrency detector is called earlier, so this class wraps
+/// that detector.
+/// </remarks>
 internal sealed class ConnectionOpens(IServiceProvider services, IDbContextOptions options) : IConcurrencyDetector
 {
     private static readonly Type DetectorOfEF = FindDetectorOfEF();
@@ -16,7 +21,7 @@ internal sealed class ConnectionOpens(IServiceProvider services, IDbContextOptio
     private readonly bool _seesOperations = options.FindExtension<CoreOptionsExtension>()?.ThreadSafetyChecksEnabled ?? true;
     private int _operations;
 
-    /// <summary>Whether the next open is for a transaction or a command that is no query or save.</summary>
+    /// <summary>Gets or sets whether EF Core is about to open the connection for a transaction, or for a command that isn't a query or a save.</summary>
     public bool IsExpected { get; set; }
 
     /// <summary>Whether EF is opening the connection, for itself or for <c>OpenConnection</c>.</summary>
@@ -50,7 +55,7 @@ internal sealed class ConnectionOpens(IServiceProvider services, IDbContextOptio
         _detector.ExitCriticalSection();
     }
 
-    // Its class is internal.
+    // The implementation type of EF Core's detector is internal, so it's looked up in the default service registrations.
     private static Type FindDetectorOfEF()
     {
         var core = new ServiceCollection();

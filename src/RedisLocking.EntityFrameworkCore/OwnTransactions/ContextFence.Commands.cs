@@ -7,7 +7,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-// What the fence does around one command.
+// The steps that the fence performs before and after a single command.
 internal sealed partial class ContextFence
 {
     private CommandTransaction? _hidden;
@@ -30,7 +30,7 @@ internal sealed partial class ContextFence
         return true;
     }
 
-    /// <summary>Adds what this fence knows to the facts of a command whose connection is open, and finds the locks that it works under.</summary>
+    /// <summary>Completes the facts of a command whose connection is open, and returns them together with the locks that the command runs under.</summary>
     public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isHandedOut)
     {
         var locks = HeldLock.OfFlow();
@@ -64,7 +64,7 @@ internal sealed partial class ContextFence
         return (facts with { IsCovered = FencedHandlers.Covers(Context), Effect = EffectOf(command, facts), Transaction = kind }, locks);
     }
 
-    /// <summary>Performs the steps that concern this fence.</summary>
+    /// <summary>Performs the steps that belong to the automatic fence. The steps of a guard have already been performed by the interceptor.</summary>
     public async Task BeforeCommandAsync(DbCommand command, CommandFacts facts, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         var effect = facts.Effect;

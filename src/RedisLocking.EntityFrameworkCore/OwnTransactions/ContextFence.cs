@@ -40,7 +40,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// <summary>Whether the fence has rolled the transaction back.</summary>
     public bool WasRejected => _transaction?.Rejection is not null;
 
-    /// <summary>Whether a token must be recorded in a database where that would wait for any transaction that writes.</summary>
+    /// <summary>Gets whether a token must still be recorded in a single-writer database, where recording waits for any transaction that writes.</summary>
     public bool NeedsTheWriter => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
 
     private DbContext Context => connection.Context;
@@ -83,7 +83,10 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         }
     }
 
-    /// <summary>A new session has lost the settings of the last one, and an interceptor may have chosen a tenant for it.</summary>
+    /// <summary>
+    /// Call this when the connection has opened. The new session might use another schema, because it has lost the settings of the previous session or an
+    /// interceptor has selected a tenant.
+    /// </summary>
     public void NoteOpened()
     {
         if (_hasSessionChanged || Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor))
@@ -109,31 +112,33 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         NoteHandedOut(HeldLock.OfFlow());
     }
 
-    /// <summary>Call it while the application has the connection open. Only then is it known that no migration has opened it.</summary>
+    /// <summary>
+    /// Logs a warning if the application has opened the connection. Call this late, because only then is it known that a migration didn't open it.
+    /// </summary>
     public void WarnOfOpenConnection(RunningRequest? request)
     {
         if (Opens.IsOfApplication && request is not null)
             Warnings.OnConnectionOpenedByApplication(request);
     }
 
-    /// <summary>An interceptor may choose a tenant for the transaction that is about to begin.</summary>
+    /// <summary>Call this before a transaction begins. An interceptor might select another tenant for it.</summary>
     public void NoteBegin()
     {
         if (interceptors.OfType<IDbTransactionInterceptor>().Any())
             _checker.Known.Clear();
     }
 
-    /// <summary>Call it when the context has got a transaction, so that requests which start inside it find it.</summary>
+    /// <summary>Call this when the context has a new transaction, so that requests that start inside that transaction can find it.</summary>
     public void NoteTransaction() => Current();
 
-    /// <summary>Makes the commit of the open transaction depend on the locks of the flow.</summary>
+    /// <summary>Makes the commit of the open transaction depend on the locks of the current async flow.</summary>
     public void NoteUse()
     {
         if (connection.CurrentTransaction is not null)
             DependOn(Current()!, HeldLock.OfFlow());
     }
 
-    /// <summary>Call it when a request starts inside the open transaction.</summary>
+    /// <summary>Call this when a request starts inside the open transaction.</summary>
     public void NoteStart(RunningRequest request)
     {
         foreach (var held in HeldLock.Of(request))
@@ -145,9 +150,9 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         }
     }
 
-    /// <summary>Call it when a request ends that has used the context. Returns whether it leaves unsaved changes.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="isOfScope">Whether this is the context of the request's scope. Another thread may be using any other.</param>
+    /// <summary>Call this when a request that has used the context completes. Returns whether the request leaves unsaved changes.</summary>
+    /// <param name="request">The request that has completed.</param>
+    /// <param name="isOfScope">Whether the context belongs to the request's scope. Any other context might be in use on another thread.</param>
     /// <param name="hasTransaction">Whether the application has a transaction open.</param>
     public bool NoteEnd(RunningRequest request, bool isOfScope, bool hasTransaction)
     {
@@ -182,13 +187,16 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// <summary>Some errors of a save occur only while its results are read, after the command seemed to succeed.</summary>
     public void OnSaveFailed() => _hiddenOfSave?.HasFailedSave = true;
 
-    /// <summary>Call it when the application takes the driver's transaction. It may read, write and commit with it, which EF does not see.</summary>
+    /// <summary>
+    /// Checks the tokens and locks the fence rows before the application obtains the underlying <c>DbTransaction</c>, with which it can read, write and
+    /// commit without EF Core.
+    /// </summary>
     public async Task BeforeHandOutAsync()
     {
         if (Current() is not { Rejection: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
             return;
 
-        // The application may ask again while it reads, when no statement can be sent.
+        // Skip the rows that are already locked. The application might request the transaction again while a reader is open, when no statement can be sent.
         transaction.Effect = SqlEffect.RawWrite;
         var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
         await _checker.CheckAsync(transaction.Locks.Where(held => !transaction.Holds(held)), check, CancellationToken.None).ConfigureAwait(false);
@@ -197,8 +205,9 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             held.HasWritten = true;
     }
 
-    /// <param name="isHandedOut">Whether the application has the driver's transaction, with which it might have released the row locks.</param>
-    /// <param name="cancellationToken">The token of the commit.</param>
+    /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>
+    /// <param name="isHandedOut">Whether the application has the underlying <c>DbTransaction</c>, with which it might have released the row locks.</param>
+    /// <param name="cancellationToken">The cancellation token of the commit.</param>
     public async Task BeforeCommitAsync(bool isHandedOut, CancellationToken cancellationToken)
     {
         if (Current() is not { } transaction || !transaction.CollectLocks())
@@ -221,7 +230,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         return _checker.CheckAsync(held, RowCheck.Lock(transaction, SqlEffect.Standalone), CancellationToken.None);
     }
 
-    /// <summary>Call it when a transaction of EF has ended or failed, while its connection is open.</summary>
+    /// <summary>Call this after an EF Core transaction has committed or failed, while its connection is still open.</summary>
     public Task AfterTransactionAsync(bool hasCommitted)
     {
         _transaction?.HasCommitted |= hasCommitted;
@@ -265,11 +274,17 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         return identity is null ? null : _transaction ??= GuardedTransaction.Of(identity);
     }
 
-    private System.Transactions.Transaction? EnlistedScope() =>
-        connection is ITransactionEnlistmentManager enlistment && (ApplicationTransactions.Ambient is not null || enlistment.EnlistedTransaction is not null)
-        && _checker.Rows.Provider.JoinsScopes
-            ? enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction
-            : null;
+    private System.Transactions.Transaction? EnlistedScope()
+    {
+        if (connection is not ITransactionEnlistmentManager enlistment)
+            return null;
+
+        var hasScope = ApplicationTransactions.Ambient is not null || enlistment.EnlistedTransaction is not null;
+        if (!hasScope || !_checker.Rows.Provider.JoinsScopes)
+            return null;
+
+        return enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction;
+    }
 
     private List<HeldLock> FindUnrecorded() => HeldLock.OfFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
         ? locks.FindAll(held => _checker.Known.GetState(held, transaction: null) == RowState.Unknown)

@@ -7,7 +7,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>The statements on the fence table, for the open connection of a context.</summary>
+/// <summary>Executes the statements on the fence table, using the open connection of a context.</summary>
 internal sealed class FenceRows(IRelationalConnection connection)
 {
     public const string ReadOnlyTransaction = "25006";
@@ -24,19 +24,23 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     private SqlDatabase Database => Table.Database!;
 
-    /// <summary>Whether nothing can be committed anyway: on a replica, in a read-only transaction, or in one that has failed.</summary>
+    /// <summary>
+    /// Returns whether an error means that nothing can be committed anyway: on a read replica, in a read-only transaction, or in a failed transaction.
+    /// </summary>
     public static bool CannotWrite(DbException failure) =>
         failure.SqlState is ReadOnlyTransaction or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
         || failure.Message.Contains("readonly database", StringComparison.Ordinal);
 
     public bool LacksTable(InvalidOperationException failure) => _tables.IsMissingTable(failure);
 
-    /// <summary>Whether a statement of the application has committed, as a change of the schema does on MySQL.</summary>
+    /// <summary>Returns whether an error means that a statement of the application has committed implicitly, as a schema change does on MySQL.</summary>
     public bool HasEndedUnnoticed(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
 
     public DatabaseClaim ClaimOf(HeldLock held) => DatabaseClaim.Of(held.Lease, Connection, Table);
 
-    /// <summary>The lease whose claim counts for this one.</summary>
+    /// <summary>
+    /// Returns the most recent successor of a lease, whose token is checked instead of the lease's own. Returns the lease itself if it has no successor.
+    /// </summary>
     public HeldLock Latest(HeldLock held) => held.HasSuccessor && ClaimOf(held).Successor is { } successor ? Latest(HeldLock.Of(successor)) : held;
 
     /// <summary>
@@ -48,8 +52,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>Whether a transaction of the lease on another connection has locked the row in any mode.</summary>
     public bool IsLockedByOther(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any();
 
-    /// <summary>Returns the locks for which the server confirms <see cref="IsWrittenByOther"/>.</summary>
-    /// <exception cref="LockLostException">The server has ended the other transaction.</exception>
+    /// <summary>Returns the locks for which the database server confirms <see cref="IsWrittenByOther"/>.</summary>
+    /// <exception cref="LockLostException">The database server has terminated the other transaction.</exception>
     public async Task<List<HeldLock>> FindWrittenByOtherAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         List<HeldLock> found = [];
@@ -63,7 +67,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return found;
     }
 
-    /// <summary>Whether the first read of the transaction fixes what its later reads see.</summary>
+    /// <summary>Returns whether the first read of the transaction creates a snapshot that all later reads use.</summary>
     public bool UsesSnapshots(GuardedTransaction transaction)
     {
         if (!transaction.IsOpen)
@@ -81,7 +85,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public async Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
         (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
 
-    /// <summary>Brings the rows that have their lease into a state, and returns the locks of the other rows.</summary>
+    /// <summary>Brings the rows that already have their lease's token into the given state, and returns the locks of the other rows.</summary>
     public Task<List<HeldLock>> FindMismatchedAsync(SqlSession session, List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
     {
         var statements = state switch
@@ -126,7 +130,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         }
     }
 
-    /// <summary>Finds what would make the whole transaction fail at a statement on the fence table.</summary>
+    /// <summary>Detects the conditions in which a statement on the fence table would abort the whole transaction.</summary>
     public async Task<(bool IsReadOnly, bool LacksTable, object? Session)> FindObstaclesAsync(SqlSession session, CancellationToken cancellationToken) =>
         Provider.FindObstacles is { } query
             && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable, var id]
@@ -165,7 +169,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
         }
     }
 
-    // A lease that has never read cannot have seen stale data.
+    // Makes this lease the successor of the previous leases of its scope, unless another holder has recorded a newer token in between. A lease whose token
+    // was never recorded hasn't read anything, so it can't have seen stale data and needs no check.
     private async Task SucceedEndedAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
     {
         foreach (var ended in held.Earlier.Where(ended => Latest(ended) == ended))

@@ -8,8 +8,13 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>What the fence knows of one transaction of a context: the locks that its commit depends on, and the rows that it holds.</summary>
-/// <param name="identity">EF's transaction, that of a scope, or the driver's. Npgsql uses one object for all transactions of a connection.</param>
+/// <summary>
+/// Represents the fence's state for one transaction of a context: the locks that its commit depends on, and the fence rows that it has locked.
+/// </summary>
+/// <param name="identity">
+/// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
+/// generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
+/// </param>
 internal sealed class GuardedTransaction(object identity)
 {
     private readonly HashSet<HeldLock> _held = [];
@@ -17,39 +22,42 @@ internal sealed class GuardedTransaction(object identity)
 
     public object Identity => identity;
 
-    /// <summary>Null in a scope.</summary>
+    /// <summary>Gets the underlying transaction, or null in a <c>TransactionScope</c>.</summary>
     public DbTransaction? Local { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
 
     public HashSet<HeldLock> Locks { get; } = [];
 
-    /// <summary>The locks of all requests that have started inside it. They may run in parallel.</summary>
+    /// <summary>Gets the locks of all requests that have started inside the transaction. These requests can run in parallel.</summary>
     public ConcurrentQueue<HeldLock> Inside { get; } = new();
 
     /// <summary>The reason why the transaction can commit nothing.</summary>
     public LockLostException? Rejection { get; set; }
 
-    /// <summary>Whether it is the transaction of a single command, which EF does not know.</summary>
+    /// <summary>Gets whether this is the library-managed transaction around a single command, which isn't registered with EF Core.</summary>
     public bool IsHidden { get; init; }
 
-    /// <summary>Whether it has sent a command at an isolation level where that fixes what all later reads see.</summary>
+    /// <summary>Gets or sets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
     public bool HasSnapshot { get; set; }
 
     /// <summary>Whether it's the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
     public bool HasFailedSave { get; set; }
 
-    /// <summary>Whether the database has said that the transaction can use the fence table.</summary>
+    /// <summary>Gets or sets whether the transaction is known to be able to use the fence table.</summary>
     public bool IsUsable { get; set; }
 
-    /// <summary>The server's id for its session, if the database has said it.</summary>
+    /// <summary>Gets or sets the ID of the transaction's database session, or null if the database hasn't reported it.</summary>
     public object? Session { get; set; }
 
-    /// <summary>What its commit does: <see cref="SqlEffect.Write"/> once EF has written, and <see cref="SqlEffect.RawWrite"/> if others may have.</summary>
+    /// <summary>
+    /// Gets or sets the effect of the commit. It's <see cref="SqlEffect.Write"/> after EF Core has written, and <see cref="SqlEffect.RawWrite"/> if other
+    /// code might have written.
+    /// </summary>
     public SqlEffect Effect { get; set => field = field == SqlEffect.Write ? field : value; } = SqlEffect.Read;
 
-    /// <summary>False also if the application has committed through the driver.</summary>
+    /// <summary>Gets or sets whether the transaction is known to have committed. It remains false if the application commits through the driver.</summary>
     public bool HasCommitted { get; set; }
 
-    /// <summary>Takes the idle limit off the connection.</summary>
+    /// <summary>Gets or sets an object that removes the idle limit from the connection when it's disposed.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 
     public bool IsOpen =>
@@ -88,7 +96,7 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Whether both objects represent one database transaction, which multiple contexts can share.</summary>
     public bool IsSameAs(GuardedTransaction other) => Local is null ? identity.Equals(other.Identity) : Local == other.Local;
 
-    /// <summary>Adds the locks under which another context has read, and returns whether the commit depends on any lock.</summary>
+    /// <summary>Adds the locks of inner requests whose tokens any context has recorded, and returns whether the commit depends on any lock.</summary>
     public bool CollectLocks()
     {
         DependOn(Inside.Where(held => held.WasRecorded));
@@ -101,14 +109,17 @@ internal sealed class GuardedTransaction(object identity)
             return _held.Contains(held);
     }
 
-    /// <summary>Whether it has also recorded the token of a later lease of the same lock. No other holder can have come between the two.</summary>
+    /// <summary>
+    /// Returns whether the transaction has locked the row for this lease and for a newer lease of the same lock. No other holder can have committed between
+    /// the two.
+    /// </summary>
     public bool HasReplaced(HeldLock held)
     {
         lock (_held)
             return _held.Contains(held) && _held.Any(later => later.Claim.Name == held.Claim.Name && later.Claim.Token > held.Claim.Token);
     }
 
-    /// <summary>What the other transactions of the lease see of this one.</summary>
+    /// <summary>Creates the record through which other transactions of the same lease detect that this one has locked the row.</summary>
     public RowHolder AsHolderOf(HeldLock held, DbConnection connection, bool isExclusive) =>
         new(connection, () => IsOpen && Holds(held), isExclusive, IsAutomatic: true, Session);
 
@@ -118,7 +129,7 @@ internal sealed class GuardedTransaction(object identity)
             _held.Add(held);
     }
 
-    /// <summary>Call it when the database may have given up the locks of the rows. Returns those that were held.</summary>
+    /// <summary>Call this when the database might have released the row locks. Returns the locks whose rows were locked.</summary>
     public List<HeldLock> ForgetHeld()
     {
         lock (_held)
@@ -135,7 +146,10 @@ internal sealed class GuardedTransaction(object identity)
             await IdleLimit.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Call it when the context has left it. A scope can go on, around a nested one or after the context is disposed.</summary>
+    /// <summary>
+    /// Call this when the context has left the transaction. A <c>TransactionScope</c> can remain active, around a nested scope or after the context is
+    /// disposed.
+    /// </summary>
     public void End() => _hasEnded = true;
 
     /// <summary>Returns null if the driver knows that the transaction has ended.</summary>

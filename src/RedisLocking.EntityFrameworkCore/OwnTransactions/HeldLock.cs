@@ -7,7 +7,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>The lease of one lock, as all contexts see it that work under it.</summary>
+/// <summary>Represents the lease of a single lock. All contexts that work under the lease share one instance.</summary>
 internal sealed class HeldLock
 {
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> OfLease = [];
@@ -17,7 +17,9 @@ internal sealed class HeldLock
 
     private HeldLock(ILockLease lease, RunningRequest request)
     {
-        (Lease, Request, Claim) = (lease, request, FenceClaim.OfSingle(lease));
+        Lease = lease;
+        Request = request;
+        Claim = FenceClaim.OfSingle(lease);
         _since = Now;
     }
 
@@ -33,16 +35,23 @@ internal sealed class HeldLock
 
     public bool HasSuccessor => DatabaseClaim.AllOf(Lease).Any(static claim => claim.Successor is not null);
 
-    /// <summary>The leases of this lock that have ended in the same scope before their changes were committed. This one must not refuse them.</summary>
+    /// <summary>
+    /// Gets or sets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
+    /// not cause those changes to be rejected.
+    /// </summary>
     public IReadOnlyList<HeldLock> Earlier { get; set; } = [];
 
     /// <summary>Whether a transaction or unsaved changes depend on the lease after its request.</summary>
     public bool IsNeededLater { get; set; }
 
-    /// <summary>Whether the request has ended in order, and a command of one of its tasks has merely begun before that.</summary>
+    /// <summary>
+    /// Gets whether the lease's request has completed normally, and only a command that one of its tasks had already started still refers to the lease.
+    /// </summary>
     public bool IsOutlived => Request.HasEnded && !IsNeededLater && !Lease.Lost.IsCancellationRequested && !OfFlow().Contains(this);
 
-    /// <summary>Whether it is lost, and so old that the row of a later holder may have been removed. The row cannot decide then.</summary>
+    /// <summary>
+    /// Gets whether the lease is lost and so old that the cleanup might have removed a newer holder's row. A missing row then proves nothing.
+    /// </summary>
     public bool MayOutliveRows => Lease.Lost.IsCancellationRequested && Now - _since > FenceAge.Least / 2;
 
     public bool HasRead { get; set; }
@@ -53,7 +62,7 @@ internal sealed class HeldLock
     /// <summary>Whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
     public bool MayHaveCommitted => HasWritten || DatabaseClaim.AllOf(Lease).Any(static claim => claim.HasGuarded);
 
-    /// <summary>Whether it has read while an earlier holder could still commit.</summary>
+    /// <summary>Gets or sets whether the handler has read while a previous holder could still commit.</summary>
     public bool HasUnprotectedRead { get; set; }
 
     /// <summary>The latest transaction that has recorded the token. Its rollback undoes that.</summary>
@@ -64,15 +73,15 @@ internal sealed class HeldLock
 
     private DateTimeOffset Now => (Request.Transactions?.Time ?? TimeProvider.System).GetUtcNow();
 
-    /// <summary>The locks of a request that have one holder at a time.</summary>
+    /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
     public static IEnumerable<HeldLock> Of(RunningRequest request) => request is { Lease: { } lease, Policy: { } policy } && policy.CanGuard()
         ? lease.Flatten().Select(single => OfLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request))
         : [];
 
-    /// <summary>For a lease that a request has worked under.</summary>
+    /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
     public static HeldLock Of(ILockLease single) => OfLease.TryGetValue(single, out var held) ? held : throw new UnreachableException();
 
-    /// <summary>The locks of all requests that the current flow runs under.</summary>
+    /// <summary>Returns the exclusive locks of all requests in the current async flow.</summary>
     public static List<HeldLock> OfFlow() => [.. RunningRequest.OfFlow().SelectMany(Of)];
 
     public void AddTransaction(GuardedTransaction transaction) =>

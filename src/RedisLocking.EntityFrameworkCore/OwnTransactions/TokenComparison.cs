@@ -111,7 +111,9 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         }
     }
 
-    /// <summary>Rejects the work of a lease whose row has a newer token. There are two exceptions.</summary>
+    /// <summary>
+    /// Rejects the work of a lease whose row has a newer token, except for a query after the handler's write and for a command that has outlived its request.
+    /// </summary>
     private void OnNewerToken(HeldLock held)
     {
         if (MayQueryWhenSuperseded(held))

@@ -6,7 +6,9 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Follows the entities that cross the start or the end of a lock in the change tracker. It changes none of them.</summary>
+/// <summary>
+/// Tracks the entities that were loaded before a lock was acquired, or that are still unsaved when their request completes. It doesn't modify them.
+/// </summary>
 internal sealed class TrackedUnderLocks(DbContext context)
 {
     private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
@@ -17,20 +19,23 @@ internal sealed class TrackedUnderLocks(DbContext context)
 
     public bool HasUnsaved => _unsaved.Count > 0;
 
-    /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
+    /// <summary>Returns the locks of completed requests whose changes are still unsaved. The save that writes those changes is also fenced.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
     {
         ForgetSaved();
         return [.. _unsaved.Select(left => left.Lock)];
     }
 
-    /// <summary>Call it after a save too, because the next change of the same entity is not one of those locks.</summary>
+    /// <summary>
+    /// Removes the locks whose changes are no longer pending. Call this after each save, because a later change to the same entity isn't made under those
+    /// locks.
+    /// </summary>
     public void ForgetSaved()
     {
         if (_unsaved.Count == 0)
             return;
 
-        // An entry would keep its state after ChangeTracker.Clear.
+        // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
         var unsaved = TrackedEntities.Objects(EntriesAsTheyAre().Where(TrackedEntities.IsUnsaved));
         _unsaved.RemoveAll(left => !left.Entities.Overlaps(unsaved));
     }
@@ -77,10 +82,12 @@ internal sealed class TrackedUnderLocks(DbContext context)
         _attachedAfterRead.Add(entity);
     }
 
-    /// <summary>What was loaded under an earlier lease is as old as what was loaded without one.</summary>
+    /// <summary>
+    /// Call this when the outermost locked request completes. An entity that was loaded under a previous lease is as stale as one loaded without a lock.
+    /// </summary>
     public void NoteLastLockEnded() => _hasReadWithoutLock = true;
 
-    /// <summary>Call it in place of <see cref="NoteEnd"/> for a context that another thread may use.</summary>
+    /// <summary>Call this instead of <see cref="NoteEnd"/> for a context that might be in use on another thread.</summary>
     public void NoteOutlived(RunningRequest request) => _outlived = new Outlived(request, HeldLock.OfFlow());
 
     /// <summary>Returns the type name of a modified entity that was loaded before the lock, or null if there is none.</summary>
@@ -88,7 +95,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
         ? EntriesAsTheyAre().Find(entry => entry.State == EntityState.Modified && old.Contains(entry.Entity))?.Metadata.ShortName()
         : null;
 
-    /// <summary>Call it when a request ends that has used the context. Returns whether it leaves unsaved changes.</summary>
+    /// <summary>Call this when a request that has used the context completes. Returns whether the request leaves unsaved changes.</summary>
     public bool NoteEnd(List<HeldLock> locks)
     {
         try
@@ -102,15 +109,15 @@ internal sealed class TrackedUnderLocks(DbContext context)
         }
         catch (InvalidOperationException)
         {
-            return false; // The changes are not valid, which the next save reports.
+            return false; // The changes are invalid. The next save reports that error.
         }
     }
 
-    // With a concurrency token, EF refuses the save itself.
+    // If the entity has a concurrency token, EF Core itself rejects a stale save.
     private static bool CanOverwrite(EntityEntry entry) =>
         entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
 
-    // A query or a save is running, which a search for changes would disturb.
+    // Change detection is paused, because it would interfere with the query or save that is running.
     private List<EntityEntry> EntriesAsTheyAre()
     {
         using var pause = new DetectionPause(context.ChangeTracker);

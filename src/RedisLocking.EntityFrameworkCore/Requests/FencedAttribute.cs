@@ -9,12 +9,12 @@ using RedisLocking.EntityFrameworkCore.SetUp;
 namespace RedisLocking;
 
 /// <summary>
-/// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the scope's context. The database refuses the
-/// transaction if a later holder of the lock has written. It is committed before the lock is released, together with the answer of an
-/// idempotent endpoint. An exception or a status of 400 or above rolls it back. It needs <c>AddFence&lt;TContext&gt;()</c>.
+/// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the scope's context. The database rejects the transaction if a
+/// newer lock holder has recorded its fencing token. The transaction is committed before the lock is released, together with the response of an idempotent
+/// endpoint. An exception or a status code of 400 or above rolls it back. Requires <c>AddFence&lt;TContext&gt;()</c>.
 /// </summary>
 /// <remarks>For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>.</remarks>
-/// <typeparam name="TContext">The context, as the handler gets it from the container.</typeparam>
+/// <typeparam name="TContext">The context type that the handler resolves from the container.</typeparam>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]
 public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     where TContext : DbContext
@@ -34,7 +34,8 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         if (answers is not ContextAnswerStore<TContext>)
         {
             throw new InvalidOperationException(
-                $"An [Idempotent] endpoint that is [Fenced<{Name}>] commits its answer in the database of {Name}, but repeated requests read another {nameof(IAnswerStore)}. "
+                $"An [Idempotent] endpoint that is [Fenced<{Name}>] commits its response in the database of {Name}, "
+                + $"but duplicate requests read another {nameof(IAnswerStore)}. "
                 + $"Call AddFence<{Name}>(options => options.StoreAnswers = true). "
                 + $"Remove your own registration of the store, and leave {nameof(DbContextFencingOptions.StoreAnswers)} on only for this context.");
         }
@@ -56,7 +57,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         return TransactionRunner.RunAsync(registration.GetContext(services), registration.Options.IdleLimit, work, cancellationToken);
     }
 
-    // Null in a test that has no host, and so has not called AddFence.
+    // Returns null in a test without a host, which therefore hasn't called AddFence.
     private static FencingRegistration<TContext>? RegistrationIn(IServiceProvider services) =>
         services.GetService<FencingRegistration<TContext>>() ?? (TestHost.SkipsHost(services) ? null : throw new InvalidOperationException(
             $"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>()."));

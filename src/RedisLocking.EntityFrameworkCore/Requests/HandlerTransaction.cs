@@ -13,12 +13,12 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
 /// <summary>
-/// The transaction of a fenced handler. If the application has begun one before the lock, the handler runs in a savepoint of it. That
-/// commit may follow the release of the lock, because the fence row keeps the next holder waiting.
+/// Represents the transaction of a <c>[Fenced]</c> handler. If the application began a transaction before the lock, the handler runs in a savepoint of it.
+/// That transaction can commit after the lock is released, because the locked fence row blocks the next holder.
 /// </summary>
 /// <param name="watch">The watch of the transaction.</param>
-/// <param name="begun">The transaction, if it was begun for the handler.</param>
-/// <param name="outer">The transaction of the context. Null in a scope.</param>
+/// <param name="begun">The transaction, if the library began it for the handler.</param>
+/// <param name="outer">The transaction of the context, or null in a <c>TransactionScope</c>.</param>
 internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? begun, OuterTransaction? outer)
     : IFencedTransaction, IAnswerMarker, IJoinsTransactions
 {
@@ -47,7 +47,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (begun is not null || outer is null)
             return;
 
-        // The guard would save these changes inside the savepoint, where a failure of the handler would undo them.
+        // Save pending changes first. The guard would save them after the savepoint, where a failure of the handler would undo them.
         if (!watch.Passed.IsEmpty)
             await ContextGuard.SaveEarlierChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
@@ -85,10 +85,13 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         watch.HasHandler = false;
         try
         {
-            await (begun?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask)
-                .ConfigureAwait(false);
+            if (begun is not null)
+                await begun.CommitAsync(CancellationToken.None).ConfigureAwait(false);
+            else if (_joined is not null)
+                await _joined.ReleaseSavepointAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (DbException failure) when (failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open)
+        catch (DbException failure)
+            when (failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open)
         {
             throw new CommitInterruptedException(Name, failure);
         }
@@ -97,7 +100,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         watch.History.LeftUnsaved.Add(unsaved, areDiscarded: watch.Saves.HasUndoneWrites);
     });
 
-    /// <summary>Undoes what the handler has written, unless it was committed. Never throws, because that would hide the handler's outcome.</summary>
+    /// <summary>Rolls back the handler's writes unless they were committed. This method never throws, because that would hide the handler's outcome.</summary>
     public async Task EndAsync()
     {
         watch.HasHandler = false;
@@ -118,7 +121,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
         catch (Exception failure) when (failure is InvalidOperationException || Outages.Find(failure) is not null)
         {
-            // The rollback has failed, and EF still has the transaction. When the connection closes, the server rolls back.
+            // The rollback has failed, and EF Core still has the transaction. The database server rolls it back when the connection closes.
             await Context.Database.UseTransactionAsync(null).ConfigureAwait(false);
             await Context.Database.CloseConnectionAsync().ConfigureAwait(false);
             await watch.Connection.CloseAsync().ConfigureAwait(false);
@@ -127,14 +130,15 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private async Task LeaveJoinedAsync()
     {
-        // The savepoint takes the handler's guards and saves with it. Older changes were saved before it.
+        // The rollback undoes the handler's guards and saves. Changes from before the handler were saved before the savepoint.
         watch.Passed.TakeAfter(Savepoint);
         watch.Saves.RollBackTo(Savepoint);
         try
         {
             watch.Scope?.Rollback();
 
-            // The owner may still commit through the driver. But after a refused guard, the rollback would revive the transaction on PostgreSQL.
+            // Roll back, because the owner might still commit through the driver. Don't do so after a rejected guard, because on PostgreSQL, that would make
+            // the failed transaction usable again.
             if (_joined is not null && watch.Failure is null or InvalidOperationException)
                 await _joined.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
         }
@@ -147,7 +151,10 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     private void ThrowIfUnfinished()
     {
         if (watch.Savepoints.Count > 0)
-            throw new InvalidOperationException($"A fenced handler has returned without ending a transaction that it began on {Name}. Commit it, or dispose it.");
+        {
+            throw new InvalidOperationException(
+                $"A fenced handler has returned without ending a transaction that it began on {Name}. Commit it, or dispose it.");
+        }
 
         if (!watch.Saves.HasUndoneWrites && watch.History.Lost.FindChange() is { } lost)
             throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
@@ -155,12 +162,12 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private Task FindRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => begun is null
         ? throw new InvalidOperationException(
-            $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it answers, but a transaction was begun before it. "
+            $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it responds, but a transaction was begun before it. "
             + "Remove that transaction, or begin it inside the handler.")
         : BegunRecord.WriteAsync(watch, answer, cancellationToken);
 
-    // A command that EF did not send may have ended the transaction, and the commit would report no error. Only the one that was begun for the
-    // handler has its savepoint.
+    // Verifies that the transaction is still open. A command that bypassed EF Core might have ended it, and the commit would report no error. Releasing the
+    // savepoint is sufficient proof, because only the transaction that was begun for the handler has it.
     private async Task ProveAsync()
     {
         if (_isProven)

@@ -14,7 +14,7 @@ internal sealed class NoTransaction(IServiceProvider services) : IFencedTransact
     public async Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         if (!await services.GetRequiredService<IAnswerStore>().KeepAsync(answer, cancellationToken).ConfigureAwait(false))
-            throw new LockLostException(answer.Name, "A later request with the same key has begun.");
+            throw new LockLostException(answer.Name, "A newer request with the same idempotency key has started.");
     }
 
     public Task CommitAsync() => Task.CompletedTask;

@@ -11,19 +11,26 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
-/// <summary>Begins or joins the transaction of a fenced handler, and leaves nothing of it in the database or the context unless it commits.</summary>
+/// <summary>
+/// Begins or joins the transaction of a <c>[Fenced]</c> handler. Unless the handler commits, its changes are removed from both the database and the context.
+/// </summary>
 internal static class TransactionRunner
 {
+    /// <summary>Runs the work in a transaction of the context.</summary>
     /// <param name="context">The context of the request's scope.</param>
-    /// <param name="idleLimit">The option of that name.</param>
+    /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
     /// <param name="work">Guards the transaction, calls the handler, and commits.</param>
-    /// <param name="cancellationToken">Cancels the begin.</param>
+    /// <param name="cancellationToken">A token that cancels the start of the transaction.</param>
     public static async Task<TResult> RunAsync<TResult>(
         DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
     {
-        var (state, tables) = (ContextSetUp.Require(context), LockingTables.Of(context));
+        var state = ContextSetUp.Require(context);
+        var tables = LockingTables.Of(context);
         if (state.Watch is { HasHandler: true })
-            throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
+        {
+            throw new InvalidOperationException(
+                $"Two fenced handlers use one {context.GetType().Name} at the same time. Give each a separate scope, and register the context as scoped.");
+        }
 
         var before = TrackedEntities.Objects(context.ChangeTracker.Entries());
         var begun = state.Transaction is null && Transaction.Current is null
@@ -31,9 +38,11 @@ internal static class TransactionRunner
             : null;
         var watch = state.StartWatch();
         var transaction = new HandlerTransaction(watch, begun, state.Outer);
-        (watch.HasHandler, watch.Saves.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit ?? watch.IdleLimit);
+        watch.HasHandler = true;
+        watch.Saves.HasUndoneWrites = false;
+        watch.IdleLimit = idleLimit ?? watch.IdleLimit;
 
-        // An application can call IFencedWork itself, so this may be the only request of the flow.
+        // An application can call IFencedWork directly, so this might be the only request in the async flow.
         var request = new RunningRequest(context.GetType().Name) { DatabaseState = watch };
         try
         {
@@ -48,19 +57,21 @@ internal static class TransactionRunner
         }
         catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)
         {
-            // The commit was not sent, so the caller may repeat the request.
-            throw new LockUnavailableException(lease.Name, $"The transaction under lock '{lease.Name}' has lost its connection, and nothing is committed: {outage.Message}", failure);
+            // The commit wasn't sent, so the caller can safely retry the request.
+            throw new LockUnavailableException(
+                lease.Name, $"The transaction under lock '{lease.Name}' has lost its connection, and nothing is committed: {outage.Message}", failure);
         }
         finally
         {
-            request.DatabaseState = null; // A task that the handler has not awaited keeps the request, and must not keep the context.
+            // A task that the handler hasn't awaited still references the request, and must not keep the context alive.
+            request.DatabaseState = null;
             await transaction.EndAsync().ConfigureAwait(false);
             if (!transaction.HasCommitted || watch.Saves.HasUndoneWrites)
                 await RestoreAsync(watch.History, transaction.HasCommitted ? null : before).ConfigureAwait(false);
         }
     }
 
-    // A retrying strategy may repeat the begin, because nothing has run yet.
+    // A retrying execution strategy can safely retry this call, because the handler hasn't run yet.
     private static async Task<IDbContextTransaction> BeginAsync(DbContext context, LockingTables tables, CancellationToken cancellationToken)
     {
         try
@@ -74,7 +85,7 @@ internal static class TransactionRunner
         }
     }
 
-    // The caller may still hold the entities from before, so they stay tracked. A failure here must not hide the outcome of the handler.
+    // The caller might still reference the entities from before the handler, so they remain tracked. A failure here must not hide the handler's outcome.
     private static async Task RestoreAsync(TrackingHistory history, HashSet<object>? only)
     {
         var context = history.Context;

@@ -6,10 +6,11 @@ using RedisLocking.EntityFrameworkCore.Contexts;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Refuses a context that the options of fencing have not reached.</summary>
+/// <summary>Verifies that the fencing options were applied to a context.</summary>
 internal static class ContextSetUp
 {
-    /// <exception cref="FencingSetUpException">The context has another manager.</exception>
+    /// <summary>Returns the state of a context that is configured for fencing.</summary>
+    /// <exception cref="FencingSetUpException">The context ignores the fencing options, or has another transaction manager.</exception>
     public static ContextState Require(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
     {
         IRelationalConnection or FencingTransactionManager when needsFence && ContextState.Of(context).Fence is null =>
@@ -17,12 +18,13 @@ internal static class ContextSetUp
         FencingTransactionManager => ContextState.Of(context),
         IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
         var other => throw new FencingSetUpException(
-            $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library has put in {other.GetType().Name}. "
-            + $"Remove that, or guard with {nameof(SqlFence)} in place of AddFencing."),
+            $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library "
+            + $"has registered {other.GetType().Name}. "
+            + $"Remove that registration, or guard the transactions with {nameof(SqlFence)} instead of AddFence."),
     };
 
     private static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
         $"{context.GetType().Name} does not use the options that AddFence or AddFencing has configured. Give it a constructor that takes "
-        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in the call, not its base class. "
-        + "It cannot have an internal service provider of its own, and no other registration may replace its options. In a test, call AddTestLocking.");
+        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and specify that type in the call, not its base class. "
+        + "It cannot use a custom internal service provider, and no other registration may replace its options. In a test, call AddTestLocking.");
 }

@@ -3,16 +3,17 @@ using RedisLocking.EntityFrameworkCore.Interceptors;
 
 namespace Microsoft.EntityFrameworkCore;
 
-/// <summary>Prepares a context for fencing where <c>AddFencing</c> cannot reach its options.</summary>
+/// <summary>Provides extension methods that prepare a context for fencing if it doesn't get its options from the container.</summary>
 public static class FencingDbContextOptionsBuilderExtensions
 {
     /// <summary>
-    /// Lets fencing see the commands and transactions of the context. <c>AddFencing</c> does this for options from the container. Call it
-    /// in <c>OnConfiguring</c>, or where you build options yourself.
+    /// Adds the interceptors that <c>[Fenced]</c> and <c>GuardAsync</c> use to observe the commands and transactions of the context. <c>AddFence</c> and
+    /// <c>AddFencing</c> do this for options from the container. Call this method in <c>OnConfiguring</c>, or wherever you build the options yourself.
     /// </summary>
     /// <param name="options">The options of the context.</param>
     /// <param name="idleLimit">See <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="idleLimit"/> is outside its range.</exception>
+    /// <remarks>This method doesn't turn on <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</remarks>
     public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)
     {
         ArgumentNullException.ThrowIfNull(options);

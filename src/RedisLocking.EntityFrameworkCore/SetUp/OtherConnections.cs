@@ -6,10 +6,13 @@ using RedisLocking.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Warns of connections that the application opens without a context. The fence cannot see their commands, so it reads the metadata.</summary>
+/// <summary>
+/// Warns if the application can open database connections without a context. The fence can't observe their commands, so this check inspects assembly
+/// metadata.
+/// </summary>
 internal static class OtherConnections
 {
-    // The warning has a category to itself, because an application that has checked its SQL needs to turn it off.
+    // The warning has a separate category, so that an application can turn it off after reviewing its SQL.
     private const string Category = "RedisLocking.OtherConnections";
 
     // The class name prefixes of each driver.
@@ -38,7 +41,10 @@ internal static class OtherConnections
         return dialect is null || driver.Dialect is null || driver.Dialect == dialect;
     }
 
-    /// <summary>The loaded assemblies that are no packages. A single-file application shows only those of its entry point and its context.</summary>
+    /// <summary>
+    /// Returns the loaded assemblies that are projects of the application rather than packages. For a single-file application, only the entry assembly and
+    /// the context's assembly are known.
+    /// </summary>
     public static IEnumerable<Assembly> AssembliesAround(Type context)
     {
         var projects = ProjectsIn((AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string)?.Split(';')[0]);
@@ -56,7 +62,7 @@ internal static class OtherConnections
         }
         catch (Exception failure) when (failure is IOException or ArgumentException or UnauthorizedAccessException or JsonException or KeyNotFoundException)
         {
-            return []; // A warning must not stop the start.
+            return []; // This check must not prevent startup.
         }
     }
 }

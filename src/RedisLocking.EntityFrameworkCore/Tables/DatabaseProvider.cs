@@ -3,15 +3,17 @@ using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
-/// <summary>What differs between the providers of EF. The types are those of the scripts in RedisLocking.Fencing.</summary>
+/// <summary>Describes the differences between EF Core database providers. The column types match the SQL scripts of RedisLocking.Fencing.</summary>
 internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Types)
 {
-    private static readonly DatabaseProvider PostgreSql = new(SqlFenceDialect.PostgreSql, new("text", "bigint", "text", "timestamp with time zone", "bytea", "bytea")
-    {
-        KeyCollation = "C",
-        GuardedAtDefault = "now()",
-        PrimaryKeySuffix = "_pkey",
-    })
+    private static readonly DatabaseProvider PostgreSql = new(
+        SqlFenceDialect.PostgreSql,
+        new("text", "bigint", "text", "timestamp with time zone", "bytea", "bytea")
+        {
+            KeyCollation = "C",
+            GuardedAtDefault = "now()",
+            PrimaryKeySuffix = "_pkey",
+        })
     {
         FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
         BeginWithDefaults = "COMMIT; BEGIN",
@@ -20,7 +22,9 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         SnapshotLevels = [IsolationLevel.RepeatableRead, IsolationLevel.Serializable, IsolationLevel.Snapshot],
     };
 
-    private static readonly DatabaseProvider MySql = new(SqlFenceDialect.MySql, new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
+    private static readonly DatabaseProvider MySql = new(
+        SqlFenceDialect.MySql,
+        new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
     {
         Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
         HasSessionIdleLimit = true,
@@ -37,36 +41,45 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         Restart = "BEGIN",
     };
 
-    private static readonly DatabaseProvider SqlServer = new(SqlFenceDialect.SqlServer, new("nvarchar(450)", "bigint", "nvarchar(max)", "datetime2", "varbinary(max)", "varbinary(max)")
-    {
-        KeyCollation = "Latin1_General_100_BIN2",
-        LeaseIdCollation = "Latin1_General_100_BIN2",
-    })
+    private static readonly DatabaseProvider SqlServer = new(
+        SqlFenceDialect.SqlServer,
+        new("nvarchar(450)", "bigint", "nvarchar(max)", "datetime2", "varbinary(max)", "varbinary(max)")
+        {
+            KeyCollation = "Latin1_General_100_BIN2",
+            LeaseIdCollation = "Latin1_General_100_BIN2",
+        })
     {
         Probe = "SAVE TRANSACTION fenced_probe",
         ReleasesSavepoints = false,
         SnapshotLevels = [IsolationLevel.Snapshot],
     };
 
-    /// <summary>The level of a fenced handler. With a snapshot, the guard of a nested request could not show what earlier holders committed.</summary>
+    /// <summary>
+    /// Gets the isolation level for a <c>[Fenced]</c> handler. With a snapshot, a nested request couldn't see what previous holders of its lock have
+    /// committed.
+    /// </summary>
     public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadCommitted;
 
-    /// <summary>Fails outside of a transaction. Null if the database or its driver refuses all statements after a rollback of its own.</summary>
+    /// <summary>
+    /// Gets a statement that fails outside of a transaction. It's null if the database or its driver rejects all statements after an automatic rollback.
+    /// </summary>
     public string? Probe { get; init; }
 
-    /// <summary>Fails inside a transaction. For a database that has no <see cref="Probe"/>, and whose driver does not notice a commit in SQL.</summary>
+    /// <summary>
+    /// Gets a statement that fails inside a transaction. It's used if there is no <see cref="Probe"/> and the driver doesn't detect a commit in raw SQL.
+    /// </summary>
     public string? Restart { get; init; }
 
-    /// <summary>Whether the idle limit stays on the connection after the transaction.</summary>
+    /// <summary>Gets whether the idle limit remains on the connection after the transaction.</summary>
     public bool HasSessionIdleLimit { get; init; }
 
     /// <summary>
-    /// Returns whether a transaction is read-only, whether the table is missing, and the id of the session. Null if a transaction goes on after
-    /// such an error.
+    /// Gets a query that returns whether the transaction is read-only, whether the fence table is missing, and the session ID. It's null if those errors
+    /// don't abort a transaction in this database.
     /// </summary>
     public string? FindObstacles { get; init; }
 
-    /// <summary>Begins a new transaction again with the isolation level of the server, which its driver has overruled.</summary>
+    /// <summary>Gets statements that restart a new transaction with the database server's default isolation level, which the driver has overridden.</summary>
     public string? BeginWithDefaults { get; init; }
 
     /// <summary>Makes a transaction that hasn't written read-only. Null if a query can't write in this database.</summary>
@@ -75,10 +88,10 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>The isolation levels at which a transaction doesn't see what others have committed since its first read.</summary>
     public IReadOnlyList<IsolationLevel> SnapshotLevels { get; init; } = [];
 
-    /// <summary>Whether a command can carry its own commit, and the driver notices that.</summary>
+    /// <summary>Gets whether a commit can be appended to a command, and the driver detects that commit.</summary>
     public bool CommitsInCommand { get; init; }
 
-    /// <summary>Whether the driver goes on with automatic commits after a deadlock or a statement that has committed.</summary>
+    /// <summary>Gets whether the driver silently continues with autocommit after a deadlock or an implicit commit.</summary>
     public bool EndsTransactionsUnnoticed { get; init; }
 
     public bool ReleasesSavepoints { get; init; } = true;
@@ -87,6 +100,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     public bool JoinsScopes { get; init; } = true;
 
+    /// <summary>Returns the description of an EF Core database provider.</summary>
     /// <param name="assembly">The name of the provider's assembly.</param>
     public static DatabaseProvider Named(string? assembly) => Find(assembly) ?? throw new FencingSetUpException(
         $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite. In a test, call AddTestLocking. "
@@ -103,7 +117,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     };
 }
 
-/// <summary>The columns of the two tables in one database.</summary>
+/// <summary>Describes the column types of the two tables in one database.</summary>
 internal sealed record ColumnTypes(string Key, string Token, string LeaseId, string Time, string Request, string Answer)
 {
     public bool HasBinaryNames { get; init; }
@@ -114,6 +128,6 @@ internal sealed record ColumnTypes(string Key, string Token, string LeaseId, str
 
     public string? GuardedAtDefault { get; init; }
 
-    /// <summary>What the database appends to the table to name its primary key. Null if that name does not matter.</summary>
+    /// <summary>Gets the suffix that the database appends to a table name to form the name of its primary key, or null if that name doesn't matter.</summary>
     public string? PrimaryKeySuffix { get; init; }
 }

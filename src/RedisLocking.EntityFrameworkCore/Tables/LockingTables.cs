@@ -9,7 +9,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
-/// <summary>The two tables of a model, under the names that its migrations give them.</summary>
+/// <summary>Provides the fence table and the response table of a model, with the names that its migrations use.</summary>
 internal sealed class LockingTables
 {
     public const string FenceEntity = "RedisLocking.Fence", AnswerEntity = "RedisLocking.Answer";
@@ -34,6 +34,7 @@ internal sealed class LockingTables
 
     public SqlTable Answers { get; }
 
+    /// <summary>Returns the tables of a context's model.</summary>
     /// <exception cref="InvalidOperationException">The provider is not supported, or the model lacks the tables.</exception>
     public static LockingTables Of(DbContext context) => OfModel.GetOrAdd(context.Model, static (_, context) => new LockingTables(context), context);
 
@@ -72,7 +73,9 @@ internal sealed class LockingTables
     private static TableName NameOf(DbContext context, string entity)
     {
         var type = context.Model.FindEntityType(entity)
-            ?? throw new FencingSetUpException($"The model of {context.GetType().Name} has no tables for fencing. Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
+            ?? throw new FencingSetUpException(
+                $"The model of {context.GetType().Name} has no tables for fencing. "
+                + "Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
         if (type.GetProperties().FirstOrDefault(IsForeignAndRequired) is { } added)
         {
             throw new FencingSetUpException(
@@ -80,11 +83,12 @@ internal sealed class LockingTables
                 + "Call modelBuilder.AddLockingTables() after the loop that changes all entity types.");
         }
 
-        var (schema, table) = (type.GetSchema(), type.GetTableName()!);
+        var schema = type.GetSchema();
+        var table = type.GetTableName()!;
         var sql = context.GetService<ISqlGenerationHelper>();
         var delimited = sql.DelimitIdentifier(table, schema);
 
-        // A provider without schemas leaves the schema out.
+        // A provider that doesn't support schemas omits the schema from the delimited name.
         return new TableName(delimited, delimited == sql.DelimitIdentifier(table) ? "" : schema ?? "", table);
     }
 }

@@ -7,12 +7,15 @@ using Microsoft.EntityFrameworkCore.Metadata.Internal;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
-/// <summary>Adds the two tables after <c>OnModelCreating</c>, unless that has added them. Unlike a model customizer, it replaces no other library's.</summary>
+/// <summary>
+/// Adds the two tables after <c>OnModelCreating</c>, unless that method has already added them. Unlike a model customizer, a convention doesn't replace
+/// another library's customizer.
+/// </summary>
 internal sealed class LockingTablesConvention : IConventionSetPlugin, IModelFinalizingConvention
 {
     public ConventionSet ModifyConventions(ConventionSet conventionSet)
     {
-        // The other conventions must see the tables.
+        // Run first, so that the other conventions also apply to the tables.
         conventionSet.ModelFinalizingConventions.Insert(0, this);
         return conventionSet;
     }
@@ -20,7 +23,7 @@ internal sealed class LockingTablesConvention : IConventionSetPlugin, IModelFina
     [SuppressMessage("Usage", "EF1001", Justification = "No public constructor of a ModelBuilder takes a model.")]
     public void ProcessModelFinalizing(IConventionModelBuilder modelBuilder, IConventionContext<IConventionModelBuilder> context)
     {
-        // EF builds the model of its migrations' history with the same conventions, but without the dependencies of a context.
+        // EF Core builds the model of the migrations history table with the same conventions, but without the dependencies of a context. Skip that model.
         if (modelBuilder.Metadata is Model { ScopedModelDependencies: not null } model && model.FindEntityType(LockingTables.FenceEntity) is null)
             new ModelBuilder(model).AddLockingTables();
     }

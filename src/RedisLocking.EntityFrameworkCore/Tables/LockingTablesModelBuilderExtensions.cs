@@ -8,23 +8,27 @@ using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace Microsoft.EntityFrameworkCore;
 
-/// <summary>Adds the tables of fencing to a model.</summary>
+/// <summary>Provides an extension method that adds the fencing tables to a model.</summary>
 public static class LockingTablesModelBuilderExtensions
 {
     /// <summary>
-    /// Adds the fence table and the table of answers, so that migrations and <c>EnsureCreated</c> create them. They are the same tables as
-    /// those of <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Naming conventions do not change them. <c>AddFence</c> adds them
-    /// by itself, so call it only for other names, or if the context is also migrated without the host. It adds nothing to a model that is
-    /// not relational, such as that of the InMemory provider.
+    /// Adds the fence table and the table for stored responses to the model, so that migrations and <c>EnsureCreated</c> create them. They are the same
+    /// tables that <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/> use, and naming conventions don't affect them. <c>AddFence</c> adds them
+    /// automatically, so call this method only to change their names, or if the context is also migrated without the host. It has no effect on a
+    /// non-relational model, such as with the InMemory provider.
     /// </summary>
-    /// <param name="modelBuilder">The builder that <c>OnModelCreating</c> gets.</param>
-    /// <param name="schema">The schema of both tables. Null uses the default schema of the model.</param>
-    /// <param name="fenceTable">The fence table. Applications whose locks are in different stores, or have different key prefixes, need different ones.</param>
-    /// <param name="answersTable">The table of answers.</param>
+    /// <param name="modelBuilder">The builder that is passed to <c>OnModelCreating</c>.</param>
+    /// <param name="schema">The schema of both tables, or null to use the model's default schema.</param>
+    /// <param name="fenceTable">The name of the fence table. Applications that use different lock stores or key prefixes need different tables.</param>
+    /// <param name="answersTable">The name of the table for stored responses.</param>
     /// <param name="excludeFromMigrations">True if a script or another context creates the tables.</param>
     /// <exception cref="InvalidOperationException">Fencing does not support the relational provider of the context.</exception>
     public static ModelBuilder AddLockingTables(
-        this ModelBuilder modelBuilder, string? schema = null, string fenceTable = SqlFence.DefaultTable, string answersTable = SqlAnswerStore.DefaultTable, bool excludeFromMigrations = false)
+        this ModelBuilder modelBuilder,
+        string? schema = null,
+        string fenceTable = SqlFence.DefaultTable,
+        string answersTable = SqlAnswerStore.DefaultTable,
+        bool excludeFromMigrations = false)
     {
         ArgumentNullException.ThrowIfNull(modelBuilder);
         ArgumentException.ThrowIfNullOrWhiteSpace(fenceTable);
@@ -50,7 +54,8 @@ public static class LockingTablesModelBuilderExtensions
 
         EntityTypeBuilder Table(string entity, string table, string key)
         {
-            // A change-tracking proxy cannot derive from a dictionary. It can from a class without members, whose columns are shadow properties.
+            // A change-tracking proxy can't derive from a dictionary. With proxies, the entity type is a class without members, and the columns are shadow
+            // properties.
             var hasProxies = modelBuilder.Model.FindAnnotation("ModelValidator.FullChangeTrackingNotificationsRequired") is not null;
             var builder = modelBuilder.SharedTypeEntity(entity, hasProxies ? typeof(object) : typeof(Dictionary<string, object>));
             if (!hasProxies)
@@ -68,12 +73,12 @@ public static class LockingTablesModelBuilderExtensions
         var column = table.Metadata.IsPropertyBag ? table.IndexerProperty(type, name) : table.Property(type, name);
         column.HasColumnName(name).HasColumnType(columnType).IsRequired();
 
-        // The application's conversions for all properties of a type would not fit the column.
+        // Remove any conversion that the application has configured for all properties of this type, because it wouldn't match the column type.
         column.Metadata.SetValueConverter((ValueConverter?)null);
         column.Metadata.SetProviderClrType(null);
         return column.HasColumnOrder(table.Metadata.GetProperties().Count() - 1);
     }
 
-    [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder tells its provider.")]
+    [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder exposes its provider.")]
     private static LoggingDefinitions? ProviderOf(ModelBuilder modelBuilder) => ((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions;
 }

@@ -4,10 +4,10 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
-/// <summary>Recognizes that the database did not answer.</summary>
+/// <summary>Identifies exceptions that come from the database or its connection.</summary>
 internal static class Outages
 {
-    /// <summary>Returns the driver's exception, also from inside those that EF puts around it. Null for other failures.</summary>
+    /// <summary>Returns the driver's exception, even if EF Core has wrapped it. Returns null for other failures.</summary>
     public static Exception? Find(Exception failure) => failure switch
     {
         _ when DatabaseErrors.IsOutage(failure) => failure,

@@ -3,17 +3,19 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Compares a complex property of several objects that have it.</summary>
+/// <summary>Compares the values of a complex property across the original, current and stored versions of an object.</summary>
 internal static class ComplexValues
 {
-    /// <summary>Whether a compared column differs from the original object in both the current and the stored one.</summary>
+    /// <summary>Returns whether both the current and the stored object have changed the same compared column, relative to the original object.</summary>
     public static bool Conflict(IComplexProperty complex, object original, object current, object stored, Func<IPropertyBase, bool> isCompared)
     {
         if (complex.ComplexType.IsMappedToJson()
             || (complex.ValueOf(original), complex.ValueOf(current), complex.ValueOf(stored)) is not ({ } before, { } mine, { } theirs))
             return !AreEqual(complex, original, current) && !AreEqual(complex, original, stored, isCompared);
 
-        return complex.ComplexType.GetProperties().Any(property => isCompared(property) && !AreEqual(property, before, mine) && !AreEqual(property, before, theirs))
+        var hasConflictingColumn = complex.ComplexType.GetProperties()
+            .Any(property => isCompared(property) && !AreEqual(property, before, mine) && !AreEqual(property, before, theirs));
+        return hasConflictingColumn
             || complex.ComplexType.GetComplexProperties().Any(inner => isCompared(inner) && Conflict(inner, before, mine, theirs, isCompared));
     }
 

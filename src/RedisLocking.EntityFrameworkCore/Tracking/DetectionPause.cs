@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Turns off the automatic detection of changes until it is disposed.</summary>
+/// <summary>Turns off automatic change detection until it's disposed.</summary>
 internal sealed class DetectionPause : IDisposable
 {
     private readonly ChangeTracker _tracker;
@@ -10,7 +10,8 @@ internal sealed class DetectionPause : IDisposable
 
     public DetectionPause(ChangeTracker tracker)
     {
-        (_tracker, _wasEnabled) = (tracker, tracker.AutoDetectChangesEnabled);
+        _tracker = tracker;
+        _wasEnabled = tracker.AutoDetectChangesEnabled;
         tracker.AutoDetectChangesEnabled = false;
     }
 

@@ -5,23 +5,25 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Gives entities, and the objects that they own, the values of the database. <see cref="EntityEntry.Reload"/> is not enough, because it
-/// leaves out owned types, JSON columns and query filters, and makes a query for each entity.
+/// Updates entities and their owned objects with the current database values. <see cref="EntityEntry.Reload"/> isn't sufficient, because it ignores owned
+/// types, JSON columns and query filters, and sends one query for each entity.
 /// </summary>
-/// <param name="history">The history of the context, which must not detect changes by itself meanwhile.</param>
-/// <param name="guard">Null discards the changes that EF has not seen.</param>
+/// <param name="history">The history of the context. Automatic change detection must be off during the reload.</param>
+/// <param name="guard">The state of the guard that requests the reload, or null to discard changes that EF Core hasn't detected.</param>
 internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? guard)
 {
     private readonly DbContext _context = history.Context;
     private readonly StoredRows _rows = new(history.Context);
 
-    /// <summary>Detaches an entity and what it owns. Only the way through <see cref="EntityState.Deleted"/> takes it out of navigations.</summary>
+    /// <summary>
+    /// Detaches an entity and its owned objects. The entity passes through <see cref="EntityState.Deleted"/>, because only that removes it from navigations.
+    /// </summary>
     public static void Forget(EntityEntry entry)
     {
         if (entry.State == EntityState.Detached)
             return;
 
-        // The application may still read the entity, so it keeps what it owns.
+        // Detach the owned objects first, so that they remain on the entity, which the application might still read.
         foreach (var owned in entry.WithOwned().SkipLast(1).ToList())
             owned.State = EntityState.Detached;
         if (entry.State != EntityState.Added)
@@ -38,7 +40,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             ThrowIfChangesAreLost(roots);
         Apply(roots);
 
-        // Tracking queries add the rows that are new.
+        // Tracking queries add the owned objects that are new in the database.
         roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
         foreach (var ofType in roots.Where(root => root.Differences.HasNewObjects).GroupBy(root => root.Entry.Metadata, root => RowKey.Of(root.Entry)))
         {
@@ -69,7 +71,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             .Select(root => root.Entry)];
     }
 
-    // They cannot be read again. While they are tracked, the application's own SQL would return their old values.
+    // Entities that only describe a raw SQL result can't be reloaded. If they remained tracked, the application's next raw query would return their old
+    // values.
     private async Task DetachRawResultsAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var ofType in entries.Where(entry => !entry.Metadata.IsOwned()).GroupBy(entry => entry.Metadata))
@@ -94,13 +97,14 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             var differences = new RowDifferences(_rows, guard is null ? null : history.Values, loadedOwned);
             differences.Find(entry, _rows.Find(entry));
 
-            // The database may have rounded or reordered what the transaction has saved. That is no reason to give up a later change.
+            // The database might have rounded or reordered a value that this transaction saved. That difference must not discard a later change to the value.
             differences.Values.RemoveAll(value => IsSaved(value.Entry, value.Member) && IsChangedInside(value.Entry, value.Member));
             return new Root(entry, differences, IsNewlyHidden(entry, differences));
         });
     }
 
-    // Find would return an entity that was soft-deleted since. A row that was hidden before, or that the application has hidden, stays.
+    // Detects a row that a query filter now hides, because Find would otherwise return an entity that has since been soft-deleted. An entity remains tracked
+    // if it was already hidden, or if the application itself has hidden it.
     private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences) =>
         _rows.PassesFilters(entry) == false && (guard is not null || !history.Filters.WasHidden(entry))
         && (history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsChangeOfAnother));
@@ -113,7 +117,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     private bool IsChangedInside(EntityEntry entry, IPropertyBase member) =>
         member.Scalars(entry.Member(member).CurrentValue).Any(scalar => history.Values.IsChangedInside(scalar.Property, scalar.Value));
 
-    // A change that EF has not seen stays as it is, unless the database differs too. Then one of the two would be lost.
+    // An undetected change is preserved unless the database value has also changed. In that case, one of the two changes would be lost.
     private void ThrowIfChangesAreLost(List<Root> roots)
     {
         var lost = roots.SelectMany(root => root.Differences.Values).Where(value => IsChangedInside(value.Entry, value.Member))
@@ -161,12 +165,12 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
 
     private static void Accept(PropertyEntry property) => (property.OriginalValue, property.IsModified) = (property.CurrentValue, false);
 
-    // Such a property can be replaced without a look at the rest of its entity.
+    // Such a property can be replaced without running change detection on the rest of its entity.
     private static bool StandsAlone(EntityEntry entry, IPropertyBase member) =>
         member is IProperty property && !property.IsForeignKey() && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot
         && property.GetValueComparer().Equals(entry.Property(property).OriginalValue, entry.Property(property).CurrentValue);
 
-    // The other entries keep their undetected changes.
+    // Only the reloaded entries are examined, so that undetected changes in other entries remain undetected.
     private static void DetectChanges(List<Root> roots)
     {
         foreach (var (root, differences, isHidden) in roots)
@@ -196,9 +200,9 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         }
     }
 
-    /// <summary>What the reload of a guard knows.</summary>
-    /// <param name="Saved">What the transaction has saved.</param>
-    /// <param name="IsFirst">Whether no lock has passed in the transaction before.</param>
+    /// <summary>Provides the state of the guard that requests a reload.</summary>
+    /// <param name="Saved">The members that the transaction has saved.</param>
+    /// <param name="IsFirst">Whether this is the first guard of the transaction.</param>
     /// <param name="DetectsChanges">The application's <see cref="ChangeTracker.AutoDetectChangesEnabled"/>.</param>
     public sealed record Guard(SavedMembers Saved, bool IsFirst, bool DetectsChanges);
 

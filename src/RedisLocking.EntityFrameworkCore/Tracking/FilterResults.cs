@@ -5,8 +5,8 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// What the query filters last said about each entity. It tells a row that another transaction has hidden from one that the application
-/// has loaded with <c>IgnoreQueryFilters</c>, or has hidden itself.
+/// Remembers whether each entity last passed the query filters. This distinguishes a row that another transaction has hidden from a row that the application
+/// has loaded with <c>IgnoreQueryFilters</c> or has hidden itself.
 /// </summary>
 internal sealed class FilterResults(IModel model)
 {
@@ -14,7 +14,9 @@ internal sealed class FilterResults(IModel model)
     private readonly Dictionary<IEntityType, int> _writes = [];
     private readonly ConditionalWeakTable<object, Result> _results = [];
 
-    /// <summary>Raw SQL and bulk updates name their tables only in the text.</summary>
+    /// <summary>
+    /// Records a write to each filter table whose name appears in the SQL. Raw SQL and bulk updates identify their tables only in the command text.
+    /// </summary>
     public void NoteWrite(string sql)
     {
         foreach (var (type, tables) in _tables)
@@ -34,7 +36,7 @@ internal sealed class FilterResults(IModel model)
 
     public void Forget(EntityEntry entry) => _results.Remove(entry.Entity);
 
-    /// <summary>The application may hide the row by its own change.</summary>
+    /// <summary>Call this when the application modifies an entity, because that change might hide its row.</summary>
     public void NoteChange(EntityEntry entry)
     {
         if (!WasHidden(entry))
@@ -43,7 +45,10 @@ internal sealed class FilterResults(IModel model)
 
     public bool WasHidden(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && !result.Passes;
 
-    /// <summary>Whether the entity has passed filters that read other rows, and the context has since changed neither it nor their tables.</summary>
+    /// <summary>
+    /// Returns whether the entity has passed filters that read other rows, and the context has since changed neither the entity nor the tables of those
+    /// filters.
+    /// </summary>
     public bool ShouldStillPass(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.Writes == WritesFor(entry);
 
     private int WritesFor(EntityEntry entry) => _writes.GetValueOrDefault(entry.Metadata.GetRootType());

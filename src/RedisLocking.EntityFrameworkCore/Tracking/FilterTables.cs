@@ -5,12 +5,14 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>The tables that query filters read through navigations and subqueries. A write to them can hide a row that is itself unchanged.</summary>
+/// <summary>
+/// Finds the tables that query filters read through navigations and subqueries. A write to these tables can hide a row that is itself unchanged.
+/// </summary>
 internal static class FilterTables
 {
     private static readonly ConditionalWeakTable<IModel, Dictionary<IEntityType, string[]>> OfModel = [];
 
-    /// <summary>Returns the tables for each root of a hierarchy whose filters read other rows.</summary>
+    /// <summary>Returns the tables for each root entity type whose filters read other rows.</summary>
     public static Dictionary<IEntityType, string[]> Of(IModel model) => OfModel.GetValue(model, static model => model.GetEntityTypes()
         .Where(type => type.BaseType is null).Select(type => (Type: type, Tables: Of(type))).Where(filter => filter.Tables.Length > 0).ToDictionary());
 

@@ -4,15 +4,15 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Owned collections inside a JSON column. The next save stores such an array as it is in memory, so it must be exact.</summary>
+/// <summary>Restores owned collections in a JSON column. The next save writes such an array as it is in memory, so its order must match the database.</summary>
 internal static class JsonArrays
 {
     public static bool Includes(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
 
-    // EF counts the elements from 1, in the last part of their key.
+    // The last part of an element's key is its one-based position in the array.
     public static int PlaceOf(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
 
-    /// <summary>Sorts the elements, because a query adds the missing ones in any order.</summary>
+    /// <summary>Sorts the elements of each array, because a query adds missing elements in an arbitrary order.</summary>
     /// <exception cref="InvalidOperationException">An array differs from that of the stored copy.</exception>
     public static void Restore(EntityEntry owner, object storedOwner)
     {
@@ -21,7 +21,7 @@ internal static class JsonArrays
             var held = navigation.ObjectsOf(owner.Entity).ConvertAll(owner.Context.Entry);
             var stored = navigation.ObjectsOf(storedOwner);
 
-            // EF does not find an element by its new place after a save has moved it.
+            // EF Core can't find an element by its new position after a save has moved it.
             if (held.Count != stored.Count)
             {
                 throw new InvalidOperationException(
@@ -38,7 +38,7 @@ internal static class JsonArrays
 
     private static void Sort(INavigation navigation, EntityEntry owner, List<EntityEntry> elements)
     {
-        // The application may be enumerating an array that is in order.
+        // Don't modify an array that is already in order, because the application might be enumerating it.
         if (elements.Select(PlaceOf).SequenceEqual(Enumerable.Range(0, elements.Count)))
             return;
 

@@ -5,15 +5,15 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// The owned objects in JSON columns, as the context has loaded them. Navigations show only the current objects, so the loaded ones are
-/// found by their keys. Such a key is that of the owner, and for an element also its place.
+/// Provides the owned objects of JSON columns as the context loaded them. Navigations contain only the current objects, so the loaded ones are found by key.
+/// The key consists of the owner's key and, for an array element, its position.
 /// </summary>
 internal sealed class LoadedJson(DbContext context, SavedMembers saved, LoadedValues values)
 {
     private readonly ILookup<IEntityType, EntityEntry> _loaded =
         context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Added).ToLookup(entry => entry.Metadata.GetRootType());
 
-    /// <summary>Returns the entity and its navigation whose column has this object. Null if the entity is new.</summary>
+    /// <summary>Returns the entity and the navigation whose JSON column contains the object, or null if the entity is new.</summary>
     public (EntityEntry Owner, INavigation Column)? ColumnOf(EntityEntry owned)
     {
         var ownership = owned.Metadata.FindOwnership()!;
@@ -25,7 +25,7 @@ internal sealed class LoadedJson(DbContext context, SavedMembers saved, LoadedVa
         return owner is null ? null : (owner, ownership.PrincipalToDependent!);
     }
 
-    /// <summary>Whether an untracked copy of the owner has what the context has loaded.</summary>
+    /// <summary>Returns whether an untracked copy of the owner has the same values that the context loaded.</summary>
     public bool IsAsLoaded(EntityEntry owner, INavigation navigation, object storedOwner)
     {
         var ownership = navigation.ForeignKey;

@@ -4,13 +4,13 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>The navigations that are loaded before a reload. A changed foreign key resets <see cref="NavigationEntry.IsLoaded"/>.</summary>
+/// <summary>Remembers which navigations were loaded before a reload, because changing a foreign key resets <see cref="NavigationEntry.IsLoaded"/>.</summary>
 internal sealed class LoadedNavigations(DbContext context, List<EntityEntry> entries)
 {
     private readonly List<NavigationEntry> _loaded = entries.SelectMany(entry => entry.Navigations)
         .Where(loaded => loaded is { IsLoaded: true, Metadata: not INavigation { ForeignKey.IsOwnership: true } }).ToList();
 
-    /// <summary>Adds the related rows that are new. Each navigation is read for all its entities together.</summary>
+    /// <summary>Loads the related rows that are new. Each navigation is queried for all of its entities together.</summary>
     public async Task LoadAsync(RowSources sources, CancellationToken cancellationToken)
     {
         var open = _loaded.Where(loaded => loaded.EntityEntry.State != EntityState.Detached && loaded is not ReferenceEntry { CurrentValue: not null });
@@ -31,7 +31,8 @@ internal sealed class LoadedNavigations(DbContext context, List<EntityEntry> ent
             return Query(skip.JoinEntityType).ReadLinksAsync(skip, keys, cancellationToken);
         }
 
-        var (link, isOnDependent) = (((INavigation)navigation).ForeignKey, ((INavigation)navigation).IsOnDependent);
+        var link = ((INavigation)navigation).ForeignKey;
+        var isOnDependent = ((INavigation)navigation).IsOnDependent;
         var (own, target) = isOnDependent ? (link.Properties, link.PrincipalKey.Properties) : (link.PrincipalKey.Properties, link.Properties);
         return Query(navigation.TargetEntityType).ReadAsync(target, owners.Select(owner => RowKey.Of(owner, own)), further: [], cancellationToken);
     }

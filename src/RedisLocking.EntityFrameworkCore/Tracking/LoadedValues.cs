@@ -6,8 +6,8 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// The original values that EF does not keep: the content of an object without a value comparer, and all values of an entity with
-/// <see cref="ChangeTrackingStrategy.ChangingAndChangedNotifications"/>, which is the strategy of change-tracking proxies.
+/// Stores the original values that EF Core doesn't retain: the content of an object without a value comparer, and all values of an entity that uses
+/// <see cref="ChangeTrackingStrategy.ChangingAndChangedNotifications"/>, as change-tracking proxies do.
 /// </summary>
 internal sealed class LoadedValues
 {
@@ -19,7 +19,7 @@ internal sealed class LoadedValues
 
     public static bool CanHideChanges(IEntityType type) => MembersOf(type).Length > 0;
 
-    /// <summary>Remembers the content of the values whose changes EF would miss.</summary>
+    /// <summary>Takes a snapshot of each value whose in-place changes EF Core wouldn't detect.</summary>
     public void RememberContents(EntityEntry entry, bool replaces)
     {
         if (!CanHideChanges(entry.Metadata))
@@ -40,7 +40,7 @@ internal sealed class LoadedValues
             _ofEntity.AddOrUpdate(entry.Entity, entry.Properties.ToDictionary(property => property.Metadata, SnapshotOf));
     }
 
-    /// <summary>A change inside a value stays unsaved if the save writes only other columns.</summary>
+    /// <summary>Takes snapshots of the values that a save will write. An in-place change remains unsaved if the save writes only other columns.</summary>
     public void NoteSaving(IEnumerable<EntityEntry> unsaved) => _saving = [.. unsaved.SelectMany(entry => Contents(entry, Written(entry)))];
 
     public void NoteSaved()
@@ -52,7 +52,7 @@ internal sealed class LoadedValues
 
     public bool WasLoadedAs(PropertyEntry property, object? value) => WasLoadedAs(property.Metadata, OriginalOf(property), value);
 
-    /// <summary>Compares a value with what another one was before any change inside it.</summary>
+    /// <summary>Returns whether a value equals what the loaded value was before any in-place change.</summary>
     public bool WasLoadedAs(IProperty property, object? loaded, object? value) =>
         Find(property, loaded)?.Matches(value) ?? ValueSnapshot.AreEqual(property, loaded, value);
 
@@ -79,16 +79,20 @@ internal sealed class LoadedValues
             if (value is null || !ValueSnapshot.CanHideChanges(property))
                 continue;
 
-            // With notifications, EF does not look into a value even if it has a comparer.
+            // With a notification strategy, EF Core doesn't inspect the content of a value even if it has a comparer.
             var snapshot = new ValueSnapshot(property, value);
             if (snapshot.HasFingerprint || entry.Metadata.GetChangeTrackingStrategy() != ChangeTrackingStrategy.Snapshot)
                 yield return (value, snapshot);
         }
     }
 
-    private object? OriginalOf(PropertyEntry property) => !LacksOriginals(property.EntityEntry) ? property.OriginalValue
-        : _ofEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata]
-        : property.CurrentValue;
+    private object? OriginalOf(PropertyEntry property)
+    {
+        if (!LacksOriginals(property.EntityEntry))
+            return property.OriginalValue;
+
+        return _ofEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata] : property.CurrentValue;
+    }
 
     private ValueSnapshot? Find(IProperty property, object? value) =>
         value is not null && _ofValue.TryGetValue(value, out var snapshot) && snapshot.Property == property ? snapshot : null;

@@ -5,8 +5,8 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Finds the writes that a save would leave out because of an earlier reload: changes of an entity that the reload has detached, and values
-/// of an attached entity that it has replaced. Neither is wrong until the application tries to save it.
+/// Finds the changes that a save would silently omit because of a previous reload: changes to an entity that the reload has detached, and values of an
+/// attached entity that the reload has replaced. Neither is an error until the application tries to save it.
 /// </summary>
 internal sealed class LostChanges(LoadedValues values)
 {
@@ -20,17 +20,19 @@ internal sealed class LostChanges(LoadedValues values)
     public void NoteReplaced(EntityEntry entry, IPropertyBase member, bool isFirstGuard) =>
         _replaced.Add(new(entry.Entity, new(member, entry.Entity), isFirstGuard));
 
-    /// <summary>Describes a change of a detached entity that no save has reported yet. Null if there is none.</summary>
+    /// <summary>Returns a description of a change to a detached entity that no save has reported yet, or null if there is none.</summary>
     public string? FindChange() => _detached.Values.FirstOrDefault(detached => detached.IsChanged) is { } changed ? Describe(changed) : null;
 
-    /// <summary>Changes that a transaction has not saved are given up, and must not stop the saves after it.</summary>
+    /// <summary>Discards the changes that the transaction hasn't saved, so that they don't cause later saves to fail.</summary>
     public void NoteEndOfTransaction()
     {
         foreach (var detached in _detached.Values.Where(detached => detached.IsChanged).ToList())
             _detached.Remove(detached.Entity);
     }
 
-    /// <summary>Describes what a save of these entries would lose. Each loss is reported once, so that the context stays usable.</summary>
+    /// <summary>
+    /// Returns a description of each change that a save of these entries would lose. Each is reported only once, so that the context remains usable.
+    /// </summary>
     public List<string> Take(List<EntityEntry> entries)
     {
         if (IsEmpty)
@@ -57,7 +59,8 @@ internal sealed class LostChanges(LoadedValues values)
         return lost.ConvertAll(Describe);
     }
 
-    // Add also inserts each untracked entity that the new one refers to. A retry adds its own entities again on purpose.
+    // Add also inserts each untracked entity that the new entity references, which would recreate a deleted row. A retry that adds its own entities again
+    // does so intentionally.
     private bool IsInsertedAgain(DetachedEntity detached, EntityEntry entry, IEnumerable<EntityEntry> entries) =>
         entry.State == EntityState.Added && !detached.WasAdded && !entry.Metadata.IsOwned()
         && entries.Where(other => other.State == EntityState.Added && !other.Metadata.IsOwned() && !_detached.ContainsKey(other.Entity))
@@ -79,7 +82,8 @@ internal sealed class LostChanges(LoadedValues values)
         ];
     }
 
-    // An entity from a cache is attached before the lock, changed under it, and passed to Update. It needs the values of the database.
+    // Allows the pattern in which a cached entity is attached before the lock, changed under the lock, and passed to Update. That save should write the
+    // reloaded values.
     private bool IsUpdatedAfterChange(EntityEntry entry) =>
         entry.Properties.All(property => property.IsModified || property.Metadata.GetAfterSaveBehavior() != PropertySaveBehavior.Save)
         && entry.Properties.Any(property => !values.WasLoadedAs(property, property.CurrentValue));
@@ -99,7 +103,7 @@ internal sealed class LostChanges(LoadedValues values)
         }
     }
 
-    // It is no record, because an entity may have an equality of its own.
+    // This type isn't a record, because an entity might override Equals.
     private sealed class ReplacedValue(object entity, MemberSnapshot stored, bool isFirstGuard)
     {
         public object Entity => entity;
@@ -116,7 +120,9 @@ internal sealed class LostChanges(LoadedValues values)
 
         public DetachedEntity(object entity, IEntityType type, bool wasAdded)
         {
-            (Entity, Type, WasAdded) = (entity, type, wasAdded);
+            Entity = entity;
+            Type = type;
+            WasAdded = wasAdded;
             _members = [.. type.ValueMembers().Where(member => !member.IsShadowProperty()).Select(member => new MemberSnapshot(member, entity))];
             _related = [.. NavigationsOf(type).Select(navigation => (navigation, navigation.ObjectsOf(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
         }

@@ -5,27 +5,29 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Reads the members of an entity, whether it is tracked or not.</summary>
+/// <summary>Provides extension methods that read the members of tracked and untracked entities.</summary>
 internal static class Members
 {
     public static IEnumerable<INavigation> Ownerships(this EntityEntry owner) =>
         owner.Metadata.GetNavigations().Where(navigation => navigation.ForeignKey.IsOwnership && !navigation.IsOnDependent);
 
-    /// <summary>The objects that an entity owns at any depth, and then the entity.</summary>
+    /// <summary>Returns the objects that an entity owns at any depth, followed by the entity itself.</summary>
     public static IEnumerable<EntityEntry> WithOwned(this EntityEntry entry) =>
         entry.Ownerships().SelectMany(navigation => navigation.ObjectsOf(entry.Entity)).Select(entry.Context.Entry).SelectMany(WithOwned).Append(entry);
 
-    /// <summary>The members that have a column each: the properties, also those inside complex types, and the complex properties that are JSON.</summary>
+    /// <summary>
+    /// Returns the members that map to one column each: the properties, including those of complex types, and the complex properties that map to JSON.
+    /// </summary>
     public static IEnumerable<IPropertyBase> Columns(this ITypeBase type) =>
         type.GetComplexProperties().SelectMany(complex => complex.ComplexType.IsMappedToJson() ? [complex] : complex.ComplexType.Columns())
             .Concat(type.GetProperties());
 
     public static object? ValueOf(this IPropertyBase member, object owner) => member.GetGetter().GetClrValue(owner);
 
-    /// <summary>The properties and the complex properties.</summary>
+    /// <summary>Returns the scalar properties and the complex properties of a type.</summary>
     public static IEnumerable<IPropertyBase> ValueMembers(this ITypeBase type) => type.GetProperties().Concat<IPropertyBase>(type.GetComplexProperties());
 
-    /// <summary>The value of a property, or all values inside that of a complex property.</summary>
+    /// <summary>Returns the value of a scalar property, or all scalar values inside a complex property.</summary>
     public static IEnumerable<(IProperty Property, object? Value)> Scalars(this IPropertyBase member, object? value) => member is IComplexProperty complex
         ? from part in Objects(complex, value)
           from inner in complex.ComplexType.ValueMembers()
@@ -34,12 +36,12 @@ internal static class Members
           select scalar
         : [((IProperty)member, value)];
 
-    /// <summary>Whether the values of a key are the first values of these properties of another entry.</summary>
+    /// <summary>Returns whether the key values of an entry equal the leading values of the given properties in another entry.</summary>
     public static bool HasKey(this EntityEntry entry, IKey key, EntityEntry other, IEnumerable<IProperty> properties) =>
         key.Properties.Zip(properties).All(pair =>
             pair.First.GetKeyValueComparer().Equals(entry.Property(pair.First).CurrentValue, other.Property(pair.Second).CurrentValue));
 
-    /// <summary>The elements of a collection, or the object of a reference if there is one.</summary>
+    /// <summary>Returns the elements of a collection, or the target of a reference if it isn't null.</summary>
     public static List<object> ObjectsOf(this IPropertyBase member, object owner) => Objects(member, member.ValueOf(owner));
 
     private static List<object> Objects(IPropertyBase member, object? value) => value switch

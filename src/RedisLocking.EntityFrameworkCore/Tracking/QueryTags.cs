@@ -8,8 +8,8 @@ using Microsoft.EntityFrameworkCore.Query;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Carries facts about a LINQ query to its commands. EF shows a query only when it compiles it, and only a comment in the SQL reaches each
-/// execution. <see cref="Remove"/> takes the comment out before the application sees the command. <c>ToQueryString</c> still shows it.
+/// Passes information about a LINQ query to its commands. EF Core exposes a query's expression only when it compiles the query, so only a SQL comment reaches
+/// each execution. <see cref="Remove"/> deletes that comment before the application sees the command, but <c>ToQueryString</c> still shows it.
 /// </summary>
 internal sealed class QueryTags : IQueryExpressionInterceptor
 {
@@ -21,7 +21,7 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
 
     private static readonly Type Extensions = typeof(EntityFrameworkQueryableExtensions);
 
-    /// <summary>Returns whether the command had the tag.</summary>
+    /// <summary>Removes a tag from a command, and returns whether the command had it.</summary>
     [SuppressMessage("Security", "CA2100", Justification = "It only removes a comment.")]
     public static bool Remove(DbCommand command, string tag)
     {
@@ -38,7 +38,7 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
 
     private sealed class Tagger(bool tagsFilters) : ExpressionVisitor
     {
-        // The types of the roots of FromSql and SqlQuery are internal.
+        // The root expression types of FromSql and SqlQuery are internal, so they are matched by name.
         protected override Expression VisitExtension(Expression node) =>
             node is QueryRootExpression root && root.GetType().Name.EndsWith("SqlQueryRootExpression", StringComparison.Ordinal)
                 ? Tagged(root, root.ElementType, RawSql)

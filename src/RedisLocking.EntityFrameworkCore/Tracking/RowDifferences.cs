@@ -4,25 +4,30 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>How the database differs from one entity and the objects that it owns. Finding the differences changes nothing.</summary>
-/// <param name="rows">The rows of the entity, and of the owned objects that <see cref="HasSeparateRow"/> names.</param>
-/// <param name="values">The loaded values. Null compares the current values, so that every unsaved change is a difference.</param>
-/// <param name="loadedOwned">The owned objects by their owner's key, if there may be undetected changes. Null if values and navigations are as loaded.</param>
+/// <summary>Finds the differences between the database and one entity with its owned objects, without modifying any of them.</summary>
+/// <param name="rows">The rows of the entity, and of the owned objects for which <see cref="HasSeparateRow"/> is true.</param>
+/// <param name="values">The loaded values, or null to compare the current values, so that every unsaved change is a difference.</param>
+/// <param name="loadedOwned">
+/// The owned objects by their owner's key, if there might be undetected changes. Null if all values and navigations are as they were loaded.
+/// </param>
 internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILookup<(IEntityType Type, RowKey Owner), EntityEntry>? loadedOwned)
 {
-    /// <summary>The members that the database has another value for.</summary>
+    /// <summary>Gets the members that have a different value in the database.</summary>
     public List<(EntityEntry Entry, IPropertyBase Member, object? Stored)> Values { get; } = [];
 
-    /// <summary>The entity or the owned objects that the database no longer has.</summary>
+    /// <summary>Gets the entity or owned objects that no longer exist in the database.</summary>
     public List<EntityEntry> Gone { get; } = [];
 
-    /// <summary>The owners that have other objects than the database, or have them in another order.</summary>
+    /// <summary>Gets the owners whose owned objects differ from the database, or are in a different order.</summary>
     public List<EntityEntry> Owners { get; } = [];
 
-    /// <summary>Whether the database has owned objects that the context lacks.</summary>
+    /// <summary>Gets whether the database has owned objects that the context doesn't track.</summary>
     public bool HasNewObjects { get; private set; }
 
-    /// <summary>The copy of an owner has no shadow values. The key of an element in a table is usually one.</summary>
+    /// <summary>
+    /// Returns whether an owned type must be queried separately. The untracked copy of its owner has no shadow values, and the key of a collection element in
+    /// a table is usually a shadow property.
+    /// </summary>
     public static bool HasSeparateRow(IEntityType type) => type.FindOwnership() is { } ownership && !type.IsMappedToJson()
         && (!ownership.IsUnique || type.GetProperties().Any(property => property.IsShadowProperty() && !property.IsPrimaryKey()));
 
@@ -55,10 +60,15 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
             FindInOwned(entry, navigation, navigation.ObjectsOf(row.Entity));
     }
 
+    private static StoredRow? FindCopy(List<object> stored, int index) => stored.ElementAtOrDefault(index) is { } copy ? new StoredRow(copy) : null;
+
     private void Compare(EntityEntry entry, IComplexProperty member, object? loaded, object? stored)
     {
-        var (mine, theirs) = (member.Scalars(loaded).ToList(), member.Scalars(stored).ToList());
-        if (mine.Count != theirs.Count || !mine.Zip(theirs).All(pair => pair.First.Property == pair.Second.Property && AreEqual(pair.First, pair.Second.Value)))
+        var mine = member.Scalars(loaded).ToList();
+        var theirs = member.Scalars(stored).ToList();
+        var areEqual = mine.Count == theirs.Count
+            && mine.Zip(theirs).All(pair => pair.First.Property == pair.Second.Property && AreEqual(pair.First, pair.Second.Value));
+        if (!areEqual)
             Values.Add((entry, member, stored));
     }
 
@@ -69,11 +79,12 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
     {
         var objects = loadedOwned?[(navigation.TargetEntityType, RowKey.Of(owner, navigation.ForeignKey.PrincipalKey.Properties))].ToList()
             ?? navigation.ObjectsOf(owner.Entity).ConvertAll(owner.Context.Entry);
-        var (found, isInOrder) = (0, true);
+        var found = 0;
+        var isInOrder = true;
         foreach (var (index, owned) in objects.Index())
         {
             var place = JsonArrays.Includes(navigation) ? JsonArrays.PlaceOf(owned) : 0;
-            var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : stored.ElementAtOrDefault(place) is { } copy ? new StoredRow(copy) : null;
+            var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : FindCopy(stored, place);
             Find(owned, row);
             found += row is null ? 0 : 1;
             isInOrder &= loadedOwned is not null || !JsonArrays.Includes(navigation) || place == index;

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>The values of a primary or foreign key. They are compared as EF compares them.</summary>
+/// <summary>Represents the values of a primary or foreign key, which are compared with EF Core's key comparers.</summary>
 internal readonly record struct RowKey(IReadOnlyList<IProperty> Properties, object?[] Values)
 {
     public static RowKey Of(EntityEntry entry) => Of(entry, entry.Metadata.FindPrimaryKey()!.Properties);

@@ -8,10 +8,10 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Reads the rows of one entity type by many keys, with few queries.</summary>
+/// <summary>Reads the rows of one entity type for many keys, in as few queries as possible.</summary>
 internal sealed class RowQuery(DbContext context, IEntityType type)
 {
-    // SQL Server allows 2,100 parameters, and SQLite a chain of 1,000 operators.
+    // SQL Server allows 2,100 parameters, and SQLite allows a chain of 1,000 operators.
     private const int MostParameters = 2000, MostInList = 1000, MostAlternatives = 512;
 
     private static readonly MethodInfo SetMethod = typeof(RowQuery).GetMethod(nameof(Set), BindingFlags.Instance | BindingFlags.NonPublic)!;
@@ -24,13 +24,15 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
 
     public ParameterExpression Row { get; } = Expression.Parameter(type.ClrType);
 
-    /// <summary>Reads a property as nullable, because an owned object may be missing.</summary>
+    /// <summary>Returns an expression that reads a property as nullable, because an owned object might be missing.</summary>
     public Expression Read(IProperty property) => Member(
         Row, property, property.ClrType.IsValueType && Nullable.GetUnderlyingType(property.ClrType) is null
             ? typeof(Nullable<>).MakeGenericType(property.ClrType)
             : property.ClrType);
 
-    /// <summary>Returns an array for each row whose properties have one of the keys. It has the entity, and then the further values.</summary>
+    /// <summary>
+    /// Returns an array for each row whose properties match one of the keys. Each array contains the entity, followed by the additional values.
+    /// </summary>
     public Task<List<object?[]>> ReadAsync(
         IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, IEnumerable<Expression> further, CancellationToken cancellationToken)
     {
@@ -38,7 +40,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         return RunAsync(properties, keys, rows => Call(nameof(Queryable.Select), [type.ClrType, typeof(object[])], rows, select), cancellationToken);
     }
 
-    /// <summary>Reads rows of a join table, each with the entity at its other end.</summary>
+    /// <summary>Reads the rows of a join table, each together with the entity that it links to.</summary>
     public Task ReadLinksAsync(ISkipNavigation navigation, IEnumerable<RowKey> keys, CancellationToken cancellationToken)
     {
         var link = navigation.Inverse.ForeignKey;
@@ -62,22 +64,22 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     private static MethodCallExpression Call(string method, Type[] types, Expression source, params LambdaExpression[] lambdas) =>
         Expression.Call(typeof(Queryable), method, types, [source, .. lambdas.Select(Expression.Quote)]);
 
-    // Equals also suits key types without an operator.
+    // Uses Equals, because a key type might not define an equality operator.
     private static MethodCallExpression AreEqual(Expression left, Expression right) =>
         Expression.Call(typeof(object), nameof(Equals), [], Expression.Convert(left, typeof(object)), Expression.Convert(right, typeof(object)));
 
-    // A field of a box becomes a parameter, so EF compiles one query for all values.
+    // EF Core turns a field access into a query parameter, so it compiles one query for all values.
     private static MemberExpression Parameter(Type valueType, object? value) =>
         Expression.Field(Expression.Constant(Activator.CreateInstance(typeof(StrongBox<>).MakeGenericType(valueType), [value])), nameof(StrongBox<>.Value));
 
-    // EF visits the tree by recursion, so it must be shallow.
+    // Builds a balanced tree, because EF Core visits expressions recursively.
     private static Expression AnyOf(ReadOnlySpan<Expression> conditions) =>
         conditions is [var single] ? single : Expression.OrElse(AnyOf(conditions[..(conditions.Length / 2)]), AnyOf(conditions[(conditions.Length / 2)..]));
 
     private async Task<List<object?[]>> RunAsync(
         IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, Func<Expression, Expression> select, CancellationToken cancellationToken)
     {
-        // A list needs a provider that translates collection parameters of every type. That is not known of Oracle's.
+        // A list requires a provider that can translate collection parameters of any type. Oracle's MySQL provider isn't known to do that.
         var usesList = properties.Count == 1 && context.Database.ProviderName != "MySql.EntityFrameworkCore";
         var size = usesList ? MostInList : Math.Min(MostAlternatives, 1 << BitOperations.Log2((uint)(MostParameters / properties.Count)));
         var source = Source(type);
@@ -100,7 +102,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         return Expression.Call(typeof(Enumerable), nameof(Enumerable.Contains), [property.ClrType], Parameter(values.GetType(), values), Member(Row, property));
     }
 
-    // Keys are repeated up to a power of two, because EF compiles a query for each number of them.
+    // Keys are duplicated up to the next power of two, because EF Core compiles a separate query for each key count.
     private Expression IsOneOf(IReadOnlyList<IProperty> properties, RowKey[] keys) =>
         AnyOf([.. Enumerable.Range(0, (int)BitOperations.RoundUpToPowerOf2((uint)keys.Length)).Select(index => HasKey(properties, keys[index % keys.Length]))]);
 
@@ -108,7 +110,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value)))
             .Aggregate<Expression>(Expression.AndAlso);
 
-    // An owned type has no set, so it is reached from its owner.
+    // An owned type has no DbSet, so it's queried through its owner.
     private IQueryable Source(IEntityType of)
     {
         if (of.FindOwnership() is not { PrincipalToDependent: { } navigation } ownership)

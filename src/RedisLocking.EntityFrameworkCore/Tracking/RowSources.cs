@@ -6,8 +6,8 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Finds the entity types that only describe the result of raw SQL. They are mapped to nothing, or to a view or table that does not exist.
-/// The catalog is asked, because a failed query would end the transaction on PostgreSQL.
+/// Identifies entity types that only describe the result of raw SQL. They are unmapped, or are mapped to a view or table that doesn't exist. The database
+/// catalog is queried, because a failed query would abort the transaction on PostgreSQL.
 /// </summary>
 internal sealed class RowSources(DbContext context)
 {
@@ -32,7 +32,7 @@ internal sealed class RowSources(DbContext context)
         if (type.GetTableName() is { } table)
             return !_fromSql.Contains(type) || await IsInCatalogAsync(table, type.GetSchema(), cancellationToken).ConfigureAwait(false);
 
-        // An abstract type has no table if each derived type has its own.
+        // With table-per-concrete-type mapping, an abstract type has no table.
         return type.GetDerivedTypes().Any(derived => (derived.GetTableName() ?? derived.GetViewName()) is not null);
     }
 
@@ -46,7 +46,7 @@ internal sealed class RowSources(DbContext context)
             "Microsoft.EntityFrameworkCore.Sqlite" => $"SELECT count(*) AS \"Value\" FROM pragma_table_info({name})",
             _ when schema is null =>
                 (FormattableString)$"SELECT count(*) AS `Value` FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = {name}",
-            _ => null, // The providers for MySQL differ in what they make of a schema.
+            _ => null, // The MySQL providers interpret a schema differently.
         };
         return count is null || await context.Database.SqlQuery<long>(count).SingleAsync(cancellationToken).ConfigureAwait(false) > 0;
     }

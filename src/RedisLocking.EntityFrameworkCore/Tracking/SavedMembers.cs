@@ -5,12 +5,12 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>The columns that a transaction has saved. No other transaction can change them, but the database may have rounded their values.</summary>
+/// <summary>Tracks the columns that a transaction has saved. No other transaction can change them, but the database might have rounded their values.</summary>
 internal sealed class SavedMembers
 {
     private HashSet<Member> _members = [];
 
-    /// <summary>Returns what a save of these entries is going to write.</summary>
+    /// <summary>Returns the members that a save of these entries will write.</summary>
     public static SavedMembers Of(List<EntityEntry> unsaved) => new() { _members = [.. unsaved.SelectMany(Written)] };
 
     public void Add(SavedMembers other) => _members.UnionWith(other._members);
@@ -29,7 +29,7 @@ internal sealed class SavedMembers
         _ => [],
     };
 
-    // A null property stands for all. An entity may have an equality of its own, which changes with its values.
+    // A null property represents all properties. Entities are compared by reference, because an overridden Equals can depend on mutable values.
     private readonly record struct Member(object Entity, IPropertyBase? Property)
     {
         public bool Equals(Member other) => ReferenceEquals(Entity, other.Entity) && Property == other.Property;

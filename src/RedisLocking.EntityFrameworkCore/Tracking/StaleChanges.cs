@@ -5,12 +5,12 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. Only changed values count,
-/// not all that <c>Update</c> marks as modified, because the values of an attached entity were never read from the database.
+/// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. Only values that have actually changed are
+/// compared, not all that <c>Update</c> marks as modified, because the values of an attached entity were never read from the database.
 /// </summary>
 /// <param name="history">The history of the context.</param>
-/// <param name="unsaved">Its entries with changes.</param>
-/// <param name="saved">What the transaction has saved, which is not compared.</param>
+/// <param name="unsaved">The entries that have changes.</param>
+/// <param name="saved">The members that the transaction has saved. They aren't compared.</param>
 internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> unsaved, SavedMembers saved)
 {
     private readonly LoadedValues _values = history.Values;
@@ -28,7 +28,13 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
         return [.. checks.Where(check => check.IsStale(_rows.Find(check.Row))).Select(check => check.Changed)];
     }
 
-    private Check? CheckOf(EntityEntry entry) => !entry.Metadata.IsOwned() ? OfEntity(entry) : entry.Metadata.IsMappedToJson() ? OfJson(entry) : OfOwned(entry);
+    private Check? CheckOf(EntityEntry entry)
+    {
+        if (!entry.Metadata.IsOwned())
+            return OfEntity(entry);
+
+        return entry.Metadata.IsMappedToJson() ? OfJson(entry) : OfOwned(entry);
+    }
 
     private bool IsChanged(PropertyEntry property) =>
         property.IsModified && !_values.WasLoadedAs(property, property.CurrentValue) && !LacksOriginalValue(property);
@@ -41,7 +47,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
 
     private IEnumerable<PropertyEntry> NotSaved(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
 
-    // If the row is gone, the save fails by itself.
+    // A deleted row isn't reported here, because the save itself then fails.
     private Check? OfEntity(EntityEntry entry)
     {
         var changed = NotSaved(entry).Where(IsChanged).ToList();
@@ -69,7 +75,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
         return overwritten.Count > 0 ? new(owned, owned, row => row is null || Differ(overwritten, row)) : null;
     }
 
-    // A save may write the whole column, or find an element by its place. So the column counts as one value.
+    // A save might write the whole column, or address an element by its position. The column is therefore compared as one value.
     private Check? OfJson(EntityEntry owned)
     {
         if ((owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged)) || Json.ColumnOf(owned) is not var (owner, column))
@@ -77,8 +83,9 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
         return _checkedJson.Add((owner, column)) ? new(owned, owner, row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity)) : null;
     }
 
+    /// <summary>Represents the comparison of one changed entry with the database.</summary>
     /// <param name="Changed">The entry with the change.</param>
-    /// <param name="Row">The entry whose row decides.</param>
-    /// <param name="IsStale">Gets that row, or null if it is gone.</param>
+    /// <param name="Row">The entry whose database row is compared.</param>
+    /// <param name="IsStale">Returns whether the change is stale. It receives that row, or null if the row was deleted.</param>
     private sealed record Check(EntityEntry Changed, EntityEntry Row, Func<StoredRow?, bool> IsStale);
 }

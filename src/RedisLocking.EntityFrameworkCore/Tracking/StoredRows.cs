@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>An untracked copy of a row. An untracked object has no shadow values, so they are read beside it.</summary>
+/// <summary>Represents an untracked copy of a row. An untracked object has no shadow values, so they are read separately.</summary>
 internal sealed record StoredRow(object Entity, Dictionary<IProperty, object?>? ShadowValues = null)
 {
     public bool Has(IProperty property) => !property.IsShadowProperty() || ShadowValues is not null;
@@ -13,26 +13,28 @@ internal sealed record StoredRow(object Entity, Dictionary<IProperty, object?>? 
     public object? ValueOf(IProperty property) => property.IsShadowProperty() ? ShadowValues![property] : property.ValueOf(Entity);
 }
 
-/// <summary>What the database has for tracked entities, and for owned objects outside of JSON. The rows of one type are read together.</summary>
+/// <summary>
+/// Reads the current database rows of tracked entities and of owned objects outside of JSON columns. The rows of each type are read together.
+/// </summary>
 internal sealed class StoredRows(DbContext context)
 {
     private readonly Dictionary<(IEntityType Type, RowKey Key), StoredRow> _rows = [];
     private readonly Dictionary<object, bool> _passesFilters = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Returns null if the row is gone.</summary>
+    /// <summary>Returns the row of an entry, or null if it no longer exists.</summary>
     public StoredRow? Find(EntityEntry entry) => _rows.GetValueOrDefault((entry.Metadata, RowKey.Of(entry)));
 
-    /// <summary>Returns null if the filters were not asked.</summary>
+    /// <summary>Returns whether an entry's row passes the query filters, or null if the filters weren't evaluated.</summary>
     public bool? PassesFilters(EntityEntry entry) => _passesFilters.TryGetValue(entry.Entity, out var passes) ? passes : null;
 
-    /// <summary>Reads the rows, whatever the query filters say.</summary>
+    /// <summary>Reads the rows, ignoring query filters.</summary>
     public async Task ReadAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var ofType in entries.Where(entry => Find(entry) is null).GroupBy(entry => entry.Metadata))
             await ReadAsync(ofType.Key, [.. ofType], ignoresFilters: true, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Reads the rows, and notes which of them pass the query filters. Only hidden or deleted rows cost a second query.</summary>
+    /// <summary>Reads the rows, and records which of them pass the query filters. Only hidden or deleted rows require a second query.</summary>
     public async Task ReadWithFiltersAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var ofType in entries.GroupBy(entry => entry.Metadata).Where(ofType => ofType.Key.GetRootType().GetDeclaredQueryFilters().Count > 0))
@@ -43,7 +45,8 @@ internal sealed class StoredRows(DbContext context)
             }
             catch (Exception failure) when (failure.GetBaseException() is not (DbException or OperationCanceledException) && failure is not DbException)
             {
-                // A filter may throw where the application ignores it, for example without a tenant. Any other failure repeats in the next query.
+                // A filter can throw in situations where the application ignores it, for example without a tenant. Any other failure occurs again in the next
+                // query.
                 continue;
             }
 
@@ -64,7 +67,7 @@ internal sealed class StoredRows(DbContext context)
         if (type.IsOwned() || entries.Select(RowKey.Of).ToHashSet().IsSupersetOf(keys))
             return;
 
-        // The database has matched a key that differs in .NET, for example by its case. Only a query for one key tells whose row that is.
+        // The database has matched a key that differs in .NET, for example in case. Only a query for a single key shows which entry that row belongs to.
         foreach (var entry in entries.FindAll(entry => Find(entry) is null))
         {
             if (await QueryAsync(type, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false) is [var row])

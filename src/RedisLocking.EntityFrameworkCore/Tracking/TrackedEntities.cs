@@ -3,44 +3,49 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>
-/// Brings what a context tracks up to date. A query returns a tracked entity as it is, however old. Clearing the tracker would cure that,
-/// but changes to the objects that the application still holds would then be ignored. So the objects stay, and get the current values.
-/// </summary>
+/// <summary>Reloads the entities that a context tracks.</summary>
+/// <remarks>
+/// A query returns a tracked entity unchanged, even if it's stale. Clearing the change tracker would avoid that, but later changes to objects that the
+/// application still references would be ignored. The objects therefore remain tracked and are updated in place.
+/// </remarks>
 internal static class TrackedEntities
 {
-    /// <summary>The entries that a save would write. If the application has turned off the detection of changes, none are detected here.</summary>
+    /// <summary>
+    /// Returns the entries that a save would write. Changes aren't detected here if the application has turned off automatic change detection.
+    /// </summary>
     public static List<EntityEntry> Unsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(IsUnsaved)];
 
-    // A failed Attach leaves a detached entry behind.
+    // The states are listed explicitly, because a failed Attach leaves a detached entry in the change tracker.
     public static bool IsUnsaved(EntityEntry entry) => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted;
 
-    /// <summary>Names the changes for a message. It has no values, because they may be personal.</summary>
+    /// <summary>Describes the changes for an error message. Values are omitted, because they might contain personal data.</summary>
     public static string Describe(IEnumerable<EntityEntry> unsaved) =>
         string.Join(", ", unsaved.Select(entry => $"{entry.Metadata.ShortName()} is {entry.State}").Distinct(StringComparer.Ordinal));
 
     public static HashSet<object> Objects(IEnumerable<EntityEntry> entries) => new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
 
     /// <summary>
-    /// Reads every tracked entity again, with what it owns and the navigations that were loaded. Unsaved changes are lost, and added or
-    /// removed entities are detached.
+    /// Reloads every tracked entity, including its owned objects and loaded navigations. Unsaved changes are discarded, and added or removed entities are
+    /// detached.
     /// </summary>
     /// <param name="history">The history of the context.</param>
-    /// <param name="only">The entities that stay tracked. Null keeps all.</param>
+    /// <param name="only">The entities that remain tracked, or null for all of them.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
     public static Task ReloadAsync(TrackingHistory history, HashSet<object>? only, CancellationToken cancellationToken) =>
         ReloadAsync(history, only, guard: null, cancellationToken);
 
-    /// <summary>Reloads for a guard, after the changes that EF sees are saved or refused. The changes that EF does not see are kept.</summary>
+    /// <summary>
+    /// Reloads the entities for a guard, after the detected changes have been saved or rejected. Changes that EF Core hasn't detected are preserved.
+    /// </summary>
     /// <param name="history">The history of the context.</param>
-    /// <param name="saved">What the transaction has saved.</param>
-    /// <param name="isFirstGuard">Whether no lock has passed in the transaction before.</param>
+    /// <param name="saved">The members that the transaction has saved.</param>
+    /// <param name="isFirstGuard">Whether this is the first guard of the transaction.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
-    /// <exception cref="InvalidOperationException">The database has changed where such a change is.</exception>
+    /// <exception cref="InvalidOperationException">The database has also changed a value that has an undetected change.</exception>
     public static Task RefreshAsync(TrackingHistory history, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken) =>
         ReloadAsync(history, only: null, new(saved, isFirstGuard, history.Context.ChangeTracker.AutoDetectChangesEnabled), cancellationToken);
 
-    /// <summary>The loaded entities without changes that a reload would change or detach. It changes none of them.</summary>
+    /// <summary>Returns the loaded, unchanged entities that a reload would update or detach, without modifying them.</summary>
     public static async Task<List<EntityEntry>> FindOutdatedAsync(TrackingHistory history, CancellationToken cancellationToken)
     {
         using var pause = new DetectionPause(history.Context.ChangeTracker);
@@ -57,7 +62,7 @@ internal static class TrackedEntities
             tracker.DetectChanges();
         tracker.CascadeChanges();
 
-        // Only the database decides which dependents are gone.
+        // Turn off cascading, because only the database determines which dependents were deleted.
         (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming) = (CascadeTiming.Never, CascadeTiming.Never);
         try
         {

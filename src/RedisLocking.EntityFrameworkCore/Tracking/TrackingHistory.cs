@@ -6,8 +6,8 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Where the entities of a context have come from, which a reload must know and EF does not keep. It lasts as long as the context, or
-/// as its rental from a pool. Without the interceptor of fencing it starts at the first guard, and sees no commands.
+/// Records how the entities of a context were loaded, which a reload needs and EF Core doesn't retain. It lasts until the context is disposed or returned to
+/// its pool. Without the fencing interceptor, it starts at the first guard and doesn't observe commands.
 /// </summary>
 internal sealed class TrackingHistory
 {
@@ -16,20 +16,24 @@ internal sealed class TrackingHistory
     // The keys are weak, because ChangeTracker.Clear raises no event.
     private readonly ConditionalWeakTable<object, object> _origins = [];
 
-    // The commands of FromSql, and those with IgnoreQueryFilters, whose rows are being read.
+    // The IDs of the FromSql commands and IgnoreQueryFilters commands whose results are being read.
     private readonly HashSet<Guid> _rawQueries = [], _unfilteredQueries = [];
     private bool _canHideChanges;
 
     public TrackingHistory(DbContext context, bool seesCommands)
     {
-        (Context, _rental, SeesCommands) = (context, context.ContextId, seesCommands);
-        (Filters, Sources, Lost) = (new(context.Model), new(context), new(Values));
+        Context = context;
+        _rental = context.ContextId;
+        SeesCommands = seesCommands;
+        Filters = new FilterResults(context.Model);
+        Sources = new RowSources(context);
+        Lost = new LostChanges(Values);
         Start();
     }
 
     public DbContext Context { get; }
 
-    /// <summary>False once the context has returned to its pool, which removes the event handlers.</summary>
+    /// <summary>Gets whether the history is still valid. It's false after the context is returned to its pool, which removes the event handlers.</summary>
     public bool IsCurrent => _rental == Context.ContextId;
 
     public bool SeesCommands { get; }
@@ -44,10 +48,10 @@ internal sealed class TrackingHistory
 
     public UnsavedHandlerChanges LeftUnsaved { get; } = new();
 
-    /// <summary>Whether a guard has run. What only a nested guard needs is not kept for a context that never meets a lock.</summary>
+    /// <summary>Gets or sets whether a guard has run. Data that only a nested guard needs isn't collected before then.</summary>
     public bool IsGuarded { get; set; }
 
-    /// <summary>Fails the guarded transaction when a save is refused.</summary>
+    /// <summary>Gets or sets a callback that fails the guarded transaction when a save is rejected.</summary>
     public Action<Exception>? OnRefusal { get; set; }
 
     public void NoteCommand(Guid id, CommandSource source, string sql, bool ignoresFilters)
@@ -69,7 +73,7 @@ internal sealed class TrackingHistory
     /// <summary>Whether the application has attached, updated or removed the entity without loading it. Its shadow properties have no values.</summary>
     public bool WasNeverLoaded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is not EntityState.Added;
 
-    /// <summary>Whether the entity has values from the application that EF takes for those of the database.</summary>
+    /// <summary>Returns whether the application has attached the entity, so that EF Core assumes that its values came from the database.</summary>
     public bool IsAttached(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Unchanged;
 
     /// <summary>Whether the context has inserted the entity after its first guard.</summary>
@@ -91,7 +95,7 @@ internal sealed class TrackingHistory
         Context.SavingChanges += OnSaving;
         Context.SavedChanges += (_, _) => Values.NoteSaved();
 
-        // Before the first command, no entity has come from a query.
+        // If commands are observed, the history starts before the first one, so none of the existing entities came from a query.
         using var pause = new DetectionPause(tracker);
         foreach (var entry in tracker.Entries())
             OnTracked(entry, fromQuery: !SeesCommands);

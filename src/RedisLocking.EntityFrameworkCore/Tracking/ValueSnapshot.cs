@@ -7,8 +7,8 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// The value of a property at one moment. EF compares an object without a value comparer by reference, so it misses a change inside, and two
-/// reads of one row differ. Such a value is compared by a fingerprint of what the database would get.
+/// Represents the value of a property at one point in time. EF Core compares an object without a value comparer by reference, so it misses in-place changes
+/// and considers two reads of one row different. Such a value is compared by a fingerprint of its database representation instead.
 /// </summary>
 internal sealed class ValueSnapshot
 {
@@ -26,7 +26,7 @@ internal sealed class ValueSnapshot
 
     public IProperty Property { get; }
 
-    /// <summary>Whether EF would miss a change inside the value.</summary>
+    /// <summary>Gets whether the value has a fingerprint, because EF Core would miss an in-place change.</summary>
     public bool HasFingerprint => _fingerprint is not null;
 
     public static bool CanHideChanges(IProperty property) =>
@@ -36,7 +36,9 @@ internal sealed class ValueSnapshot
     public static bool AreEqual(IProperty property, object? left, object? right) => property.GetValueComparer().Equals(left, right)
         || (HasStoredForm(property) && FingerprintOf(property, left) is { } fingerprint && AreSame(fingerprint, FingerprintOf(property, right)));
 
-    /// <summary>A converter that encrypts gives another result each time, so two reads of its value may always differ.</summary>
+    /// <summary>
+    /// Returns whether the value has a stable fingerprint. An encrypting converter can return a different result each time, so two reads might always differ.
+    /// </summary>
     public static bool IsComparable(IProperty property, object? value) =>
         !CanHideChanges(property) || AreSame(FingerprintOf(property, value), FingerprintOf(property, value));
 
@@ -54,14 +56,19 @@ internal sealed class ValueSnapshot
     {
         try
         {
-            var stored = property.GetTypeMapping().Converter is { } converter ? converter.ConvertToProvider(value)
-                : value is null or byte[] or string ? value
-                : JsonSerializer.Serialize(value, Json);
+            object? stored;
+            if (property.GetTypeMapping().Converter is { } converter)
+                stored = converter.ConvertToProvider(value);
+            else if (value is null or byte[] or string)
+                stored = value;
+            else
+                stored = JsonSerializer.Serialize(value, Json);
+
             return stored is byte[] bytes ? Convert.ToBase64String(SHA256.HashData(bytes)) : stored;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // An application that only reads a value needs no way to write it. The new object equals no other fingerprint.
+            // An application that only reads a value doesn't need a working conversion for writes. The new object is unequal to every other fingerprint.
             return new object();
         }
     }
