@@ -6,9 +6,10 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Cleanup;
 
-/// <summary>Runs the steps at each interval. It takes no lock, because servers that run at the same time skip each other's rows.</summary>
+/// <summary>Runs the cleanup steps periodically. It needs no lock, because application instances that run concurrently skip each other's rows.</summary>
 internal sealed partial class CleanupService(
-    IEnumerable<CleanupStep> steps, IOptions<FencingCleanupOptions> options, IServiceScopeFactory scopes, ILoggerFactory logs, TimeProvider? time = null) : BackgroundService
+    IEnumerable<CleanupStep> steps, IOptions<FencingCleanupOptions> options, IServiceScopeFactory scopes, ILoggerFactory logs, TimeProvider? time = null)
+    : BackgroundService
 {
     private readonly FencingCleanupOptions _options = options.Value;
     private readonly ILogger _log = logs.CreateLogger("RedisLocking.Fencing");
@@ -17,7 +18,7 @@ internal sealed partial class CleanupService(
     {
         using var timer = new PeriodicTimer(_options.Interval, time ?? TimeProvider.System);
 
-        // Without an exception, because a host whose start has failed would report it as the crash of a service.
+        // Stop by disposing the timer instead of throwing. A host that fails to start would report a cancellation exception as a service crash.
         await using var stopping = stoppingToken.Register(timer.Dispose).ConfigureAwait(false);
         do
         {
@@ -27,17 +28,17 @@ internal sealed partial class CleanupService(
         while (await timer.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false));
     }
 
-    [LoggerMessage(1, LogLevel.Debug, "Removed {Count} old fences or answers")]
+    [LoggerMessage(1, LogLevel.Debug, "Removed {Count} old fence rows or stored responses")]
     private static partial void Removed(ILogger log, long count);
 
-    [LoggerMessage(2, LogLevel.Warning, "Old fences or answers could not be removed. The next attempt is in {Interval}")]
+    [LoggerMessage(2, LogLevel.Warning, "Old fence rows or stored responses could not be removed. The next attempt is in {Interval}")]
     private static partial void Failed(ILogger log, TimeSpan interval, Exception failure);
 
     private async Task RunAsync(CleanupStep step, CancellationToken stoppingToken)
     {
         try
         {
-            // The service inherits a TransactionScope in which its host was started.
+            // Suppress any TransactionScope in which the host was started, because the service would inherit it.
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             var scope = scopes.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
@@ -48,7 +49,7 @@ internal sealed partial class CleanupService(
         }
         catch (Exception failure)
         {
-            // Some drivers report a cancellation as an error of their own. No error may stop the host.
+            // Some drivers report a cancellation as a database error. No exception may stop the host.
             if (!stoppingToken.IsCancellationRequested)
                 Failed(_log, _options.Interval, failure);
         }

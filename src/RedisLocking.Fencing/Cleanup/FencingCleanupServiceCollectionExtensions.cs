@@ -4,15 +4,17 @@ using RedisLocking.Cleanup;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds the hosted service that removes old fences and answers. It may run on every server.</summary>
+/// <summary>
+/// Provides extension methods that add a hosted service to remove old fence rows and stored responses. The service can run on every application instance.
+/// </summary>
 public static class FencingCleanupServiceCollectionExtensions
 {
     /// <summary>
-    /// Removes the old rows of the registered <see cref="SqlFence"/>, in the registered <see cref="DbDataSource"/>, and those of the registered
-    /// <see cref="SqlAnswerStore"/>. The start fails if there is neither.
+    /// Adds cleanup steps for the registered <see cref="SqlFence"/>, which uses the registered <see cref="DbDataSource"/>, and for the registered
+    /// <see cref="SqlAnswerStore"/>. The application fails to start if neither is registered.
     /// </summary>
-    /// <param name="services">The services of the application.</param>
-    /// <param name="configure">Sets the options.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A delegate that configures the options.</param>
     public static IServiceCollection AddSqlCleanup(this IServiceCollection services, Action<FencingCleanupOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -22,12 +24,16 @@ public static class FencingCleanupServiceCollectionExtensions
         return services.AddFencingCleanup(RemoveFencesAsync, configure).AddFencingCleanup(RemoveAnswersAsync);
     }
 
-    /// <summary>Adds a step to the cleanup, for a table or a database that <see cref="AddSqlCleanup"/> does not find.</summary>
-    /// <param name="services">The services of the application.</param>
-    /// <param name="remove">Gets the services of a new scope, removes what is old, and returns how much that was. An exception is logged.</param>
-    /// <param name="configure">Sets the options, which all steps share.</param>
+    /// <summary>Adds a cleanup step for a table or database that <see cref="AddSqlCleanup"/> doesn't cover.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="remove">
+    /// A delegate that receives the services of a new scope, removes the old rows, and returns their number. If it throws, the exception is logged.
+    /// </param>
+    /// <param name="configure">A delegate that configures the options, which all steps share.</param>
     public static IServiceCollection AddFencingCleanup(
-        this IServiceCollection services, Func<IServiceProvider, FencingCleanupOptions, CancellationToken, Task<long>> remove, Action<FencingCleanupOptions>? configure = null)
+        this IServiceCollection services,
+        Func<IServiceProvider, FencingCleanupOptions, CancellationToken, Task<long>> remove,
+        Action<FencingCleanupOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(remove);
@@ -45,7 +51,8 @@ public static class FencingCleanupServiceCollectionExtensions
             : scope.ServiceProvider.GetService<DbDataSource>() is not null;
     }
 
-    private static SqlAnswerStore? FindAnswers(IServiceProvider services) => services.GetService<SqlAnswerStore>() ?? services.GetService<IAnswerStore>() as SqlAnswerStore;
+    private static SqlAnswerStore? FindAnswers(IServiceProvider services) =>
+        services.GetService<SqlAnswerStore>() ?? services.GetService<IAnswerStore>() as SqlAnswerStore;
 
     private static Task<long> RemoveAnswersAsync(IServiceProvider services, FencingCleanupOptions options, CancellationToken cancellationToken) =>
         FindAnswers(services)?.RemoveOldRowsAsync(cancellationToken) ?? Task.FromResult(0L);

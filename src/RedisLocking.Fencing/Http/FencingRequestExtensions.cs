@@ -2,12 +2,12 @@ using RedisLocking.Http;
 
 namespace RedisLocking;
 
-/// <summary>Sets the lease under which a request is sent.</summary>
+/// <summary>Provides an extension method that selects the lease whose fencing token an HTTP request carries.</summary>
 public static class FencingRequestExtensions
 {
     /// <summary>
-    /// Lets <see cref="FencingTokenHandler"/> send the request with the token of this lease, instead of the current flow's lease. Use it for a
-    /// lease that you acquired yourself, or if another one of several locks protects the receiver.
+    /// Makes <see cref="FencingTokenHandler"/> send the fencing token of this lease instead of the current async flow's lease. Use it for a lease that you
+    /// acquired in code, or to select one of multiple locks.
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="lease">The lease.</param>

@@ -6,26 +6,26 @@ using RedisLocking.Http;
 namespace RedisLocking;
 
 /// <summary>
-/// Sends the fencing token of the current lease with every request, so that the receiver can refuse a holder that has lost its lock. If the
-/// lease is already known to be lost, the request is not sent. Without a lease, the request is sent unchanged.
+/// Adds the fencing token of the current lease to every request, so that the receiver can reject a holder that has lost its lock. If the lease is already
+/// known to be lost, the request isn't sent. Without a lease, the request is sent unchanged.
 /// </summary>
 /// <remarks>
-/// Add it as the innermost handler, inside of handlers that repeat requests, so that each attempt checks the lease again. If several locks
-/// were taken together, it sends the token of the first one. <see cref="FencingRequestExtensions.SendUnder"/> selects another.
+/// Add this as the innermost handler, inside any retry handlers, so that each attempt checks the lease again. If multiple locks were acquired together, the
+/// token of the first one is sent. Use <see cref="FencingRequestExtensions.SendUnder"/> to select another.
 /// </remarks>
 public sealed class FencingTokenHandler : DelegatingHandler
 {
     private readonly ILockLeaseAccessor _leases;
     private readonly FencingResource _resource;
 
-    /// <summary>Creates the handler.</summary>
-    /// <param name="resource">How requests name the lock. Default: <see cref="FencingResource.Hash"/>.</param>
-    /// <param name="leases">Returns the lease of the current flow. Null uses the leases of the adapters (<c>[Locked]</c>).</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="resource"/> is not one of its values.</exception>
+    /// <summary>Initializes a new instance of the <see cref="FencingTokenHandler"/> class.</summary>
+    /// <param name="resource">How requests identify the lock. The default is <see cref="FencingResource.Hash"/>.</param>
+    /// <param name="leases">The accessor for the current lease, or null to use the lease that <c>[Locked]</c> has acquired.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="resource"/> isn't a defined value.</exception>
     public FencingTokenHandler(FencingResource resource = FencingResource.Hash, ILockLeaseAccessor? leases = null)
     {
         if (!Enum.IsDefined(resource))
-            throw new ArgumentOutOfRangeException(nameof(resource), resource, "A request names its lock by Hash, Name or None.");
+            throw new ArgumentOutOfRangeException(nameof(resource), resource, "The value must be Hash, Name or None.");
         _resource = resource;
         _leases = leases ?? new LockLeaseAccessor();
     }
@@ -56,7 +56,8 @@ public sealed class FencingTokenHandler : DelegatingHandler
     private void AddToken(HttpRequestMessage request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        if ((request.Options.TryGetValue(RequestLease.Key, out var lease) ? lease : _leases.Lease) is not { } held)
+        var held = request.Options.TryGetValue(RequestLease.Key, out var lease) ? lease : _leases.Lease;
+        if (held is null)
             return;
 
         held.ThrowIfLost();
@@ -71,7 +72,7 @@ public sealed class FencingTokenHandler : DelegatingHandler
         _ => null,
     };
 
-    // An earlier attempt, possibly under another lease, may have set the header.
+    // A previous attempt, possibly under another lease, might have set the header.
     private static void Set(HttpRequestMessage request, string header, string? value)
     {
         request.Headers.Remove(header);

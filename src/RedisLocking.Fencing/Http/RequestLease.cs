@@ -1,6 +1,6 @@
 namespace RedisLocking.Http;
 
-/// <summary>The option of a request that contains its lease.</summary>
+/// <summary>Defines the key of the request option that contains the lease.</summary>
 internal static class RequestLease
 {
     public static readonly HttpRequestOptionsKey<ILockLease> Key = new("RedisLocking.Lease");

@@ -5,7 +5,10 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Sql;
 
-/// <summary>What one lease has claimed in one fence table, through any connection. It keeps the lease from waiting for itself.</summary>
+/// <summary>
+/// Tracks what one lease has recorded and locked in one fence table, across all connections. This prevents the lease's transactions from deadlocking with
+/// each other.
+/// </summary>
 internal sealed class DatabaseClaim
 {
     private static readonly ConditionalWeakTable<ILockLease, ConcurrentDictionary<string, DatabaseClaim>> OfLease = [];
@@ -18,27 +21,31 @@ internal sealed class DatabaseClaim
     /// <summary>Whether a transaction has passed the guard of <see cref="SqlFence"/> with the lease.</summary>
     public bool HasGuarded { get; set; }
 
-    /// <summary>A later lease of the same scope, if no other holder has used the database in between. Its claim counts for this one.</summary>
+    /// <summary>
+    /// Gets or sets a newer lease of the same scope, if no other holder has used the database in between. Its token is checked instead of this lease's.
+    /// </summary>
     public ILockLease? Successor { get; set; }
 
     public static DatabaseClaim Of(ILockLease single, DbConnection connection, SqlTable table) =>
         OfLease.GetOrCreateValue(single).GetOrAdd(table.PlaceOn(connection), static _ => new DatabaseClaim());
 
-    /// <summary>The claims of the lease in all databases.</summary>
+    /// <summary>Returns the state of the lease in every fence table that it has used.</summary>
     public static IEnumerable<DatabaseClaim> AllOf(ILockLease single) =>
         OfLease.TryGetValue(single, out var claims) ? claims.Select(static claim => claim.Value) : [];
 
     public void Add(RowHolder holder) => ImmutableInterlocked.Update(
         ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
 
-    /// <summary>The transactions of other connections that have locked the row.</summary>
+    /// <summary>Returns the transactions on other connections that have locked the row.</summary>
     public IEnumerable<RowHolder> HoldersBeside(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
 
     /// <summary>
-    /// The same, as far as the server confirms it. A transaction may have failed, or have raised a row in another schema than that of this session.
+    /// Returns the results of <see cref="HoldersBeside"/> that the database server confirms. A transaction might have failed, or might have written a row in
+    /// a different schema than this session uses.
     /// </summary>
     /// <exception cref="LockLostException">
-    /// The server has ended such a transaction unnoticed. A later holder may then have a claim that is not committed, which no query shows.
+    /// The database server has terminated such a transaction without the driver detecting it. A newer holder might then have an uncommitted token, which no
+    /// query can see.
     /// </exception>
     public async Task<List<RowHolder>> ConfirmHoldersBesideAsync(SqlSession session, SqlTable table, LockName name, CancellationToken cancellationToken)
     {
@@ -49,7 +56,11 @@ internal sealed class DatabaseClaim
                 ? await session.FindAsync(table.Fill(query), [new("@session", id)], cancellationToken).ConfigureAwait(false)
                 : null;
             if (state is [false, _])
-                throw new LockLostException(name, $"Work under lock '{name}' was refused: the database has ended the connection that had its claim.");
+            {
+                throw new LockLostException(
+                    name, $"Work under lock '{name}' was rejected because the database terminated the connection that had locked its fence row.");
+            }
+
             if (state is not [_, false])
                 confirmed.Add(holder);
         }
@@ -58,12 +69,14 @@ internal sealed class DatabaseClaim
     }
 }
 
-/// <summary>A transaction that has locked the fence row of a lease.</summary>
-/// <param name="Connection">Its connection.</param>
-/// <param name="HoldsRow">Whether it still has the lock, as far as its driver knows.</param>
-/// <param name="IsExclusive">Whether it has raised the row, so that no other transaction can lock it.</param>
-/// <param name="IsAutomatic">Whether the application has not asked for the lock, and so cannot know that it would wait for it.</param>
-/// <param name="Session">The server's id for its session, if that is known.</param>
+/// <summary>Represents a transaction that has locked the fence row of a lease.</summary>
+/// <param name="Connection">The connection of the transaction.</param>
+/// <param name="HoldsRow">Returns whether the transaction still has the row lock, as far as its driver knows.</param>
+/// <param name="IsExclusive">Whether the transaction has written the row, so that no other transaction can lock it.</param>
+/// <param name="IsAutomatic">
+/// Whether the library locked the row implicitly, so that the application can't know that another transaction would wait for it.
+/// </param>
+/// <param name="Session">The ID of the database session, if it's known.</param>
 internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic, object? Session = null)
 {
     public bool Replaces(RowHolder other) => (Connection, IsExclusive, IsAutomatic) == (other.Connection, other.IsExclusive, other.IsAutomatic);

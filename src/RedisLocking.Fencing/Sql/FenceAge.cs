@@ -2,11 +2,11 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Sql;
 
-/// <summary>How old the row of a lock must be before it is removed.</summary>
+/// <summary>Defines how old a fence row must be before it can be removed.</summary>
 internal static class FenceAge
 {
-    // A row refuses holders that lost the lock before it was written. Each of them knows of its loss one TTL later, unless it is paused, and
-    // the guard then throws without the row. The longest TTL is 24 h. The second day is for pauses.
+    // A row rejects the holders that lost the lock before it was written. Unless such a holder is paused, it detects the loss within one TTL, and the guard
+    // then throws even without the row. The maximum TTL is 24 h, and the second day allows for pauses.
     public static readonly TimeSpan Least = TimeSpan.FromDays(2);
 
     private static readonly TimeSpan Most = TimeSpan.FromDays(3650);
@@ -14,5 +14,6 @@ internal static class FenceAge
     public static TimeSpan Checked(TimeSpan age, [CallerArgumentExpression(nameof(age))] string? name = null) =>
         age >= Least && age <= Most
             ? age
-            : throw new ArgumentOutOfRangeException(name, age, "Fences are kept for 2 to 3,650 days, because without its fence a lock's former holder could write.");
+            : throw new ArgumentOutOfRangeException(
+                name, age, "Fence rows must be retained for 2 to 3,650 days, because a previous lock holder could write after its row is removed.");
 }

@@ -1,12 +1,14 @@
 namespace RedisLocking.Sql;
 
-/// <summary>What a transaction wants to write into the row of one lock.</summary>
+/// <summary>Represents the values that a transaction attempts to record in the fence row of one lock.</summary>
 internal sealed record FenceClaim(LockName Name, FencingToken Token, string LeaseId)
 {
-    /// <summary>The lease of the single lock. Null for a token without a lease.</summary>
+    /// <summary>Gets the lease of the single lock, or null for a token without a lease.</summary>
     public ILockLease? Lease { get; private init; }
 
-    /// <summary>One claim for each lock, ordered by name, so that two transactions with the same locks cannot wait for each other.</summary>
+    /// <summary>
+    /// Returns one instance for each lock of the lease. They are sorted by name, so that two transactions with the same locks can't deadlock.
+    /// </summary>
     public static FenceClaim[] Of(ILockLease lease) =>
         lease.Parts.Count == 0
             ? [OfSingle(lease)]
@@ -16,8 +18,8 @@ internal sealed record FenceClaim(LockName Name, FencingToken Token, string Leas
 
     public LockLostException Refusal(SqlTable table) => new(
         Name,
-        $"A write under lock '{Name}' was refused: according to table '{table.Name}', a lease with a later token than {Token}, or another lease "
-        + "with the same token, has written.");
+        $"A write under lock '{Name}' was rejected because table '{table.Name}' has a newer fencing token than {Token}, or the same token from "
+        + "another lease.");
 
     public SqlValue[] Values(SqlTable table, string suffix = "") =>
         [new("@resource" + suffix, table.Key(Name)), new("@token" + suffix, Token.Value), new("@lease_id" + suffix, LeaseId)];

@@ -2,14 +2,14 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>An open transaction of the application, in which a fence checks leases or prevents the commit.</summary>
+/// <summary>Represents an open transaction of the application, in which a fence checks leases and can prevent the commit.</summary>
 internal abstract class FencedTransaction(DbConnection connection, DbTransaction? transaction) : SqlSession(connection, transaction)
 {
-    /// <summary>Whether the transaction goes on, as far as its driver knows.</summary>
+    /// <summary>Gets whether the transaction is still open, as far as its driver knows.</summary>
     public abstract bool IsOpen { get; }
 
-    /// <summary>Runs a step. If it fails for any reason, the transaction can commit nothing.</summary>
-    /// <returns>Removes the idle limit from the connection.</returns>
+    /// <summary>Runs a step. If the step fails for any reason, the transaction is doomed, so that it can't commit anything.</summary>
+    /// <returns>An object that removes the idle limit from the connection when it's disposed.</returns>
     public async Task<IAsyncDisposable> RunOrDoomAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> step, CancellationToken cancellationToken)
     {
         var limit = new IdleLimit(Connection, Transaction);
@@ -22,14 +22,14 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
         }
         catch
         {
-            // Before the doom, which may close the connection.
+            // Remove the limit first, because dooming the transaction might close the connection.
             await limit.DisposeAsync().ConfigureAwait(false);
             await DoomAsync(table.Dialect).ConfigureAwait(false);
             throw;
         }
     }
 
-    /// <summary>Runs a guard statement for one claim after the other. Returns the first that is refused.</summary>
+    /// <summary>Runs a guard statement for each lock in turn. Returns the first one that is rejected, or null.</summary>
     public async Task<FenceClaim?> GuardEachAsync(string guard, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
     {
         foreach (var claim in claims)
@@ -41,6 +41,6 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
         return null;
     }
 
-    /// <summary>Makes sure that the transaction cannot be committed, even if its owner ignores the exception.</summary>
+    /// <summary>Ensures that the transaction can't be committed, even if its owner ignores the exception.</summary>
     public abstract Task DoomAsync(SqlFenceDialect dialect);
 }

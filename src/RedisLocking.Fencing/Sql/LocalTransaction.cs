@@ -3,7 +3,7 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>A transaction that was started on its connection.</summary>
+/// <summary>Represents a transaction that was begun directly on a connection, as opposed to a <c>TransactionScope</c>.</summary>
 internal sealed class LocalTransaction : FencedTransaction
 {
     private readonly DbTransaction _transaction;
@@ -11,19 +11,22 @@ internal sealed class LocalTransaction : FencedTransaction
     private LocalTransaction(DbConnection connection, DbTransaction transaction)
         : base(connection, transaction) => _transaction = transaction;
 
-    // Npgsql uses the object again for the next user of the physical connection.
+    // Compare the connection too, because Npgsql reuses the transaction object for the next user of the physical connection.
     public override bool IsOpen => Find(_transaction)?.Connection == Connection;
 
-    /// <summary>The transaction, if it is open. After its end, drivers would run its statements with automatic commits.</summary>
+    /// <summary>
+    /// Returns a wrapper for the transaction, or null if it has ended. Drivers would autocommit the statements of a transaction that has ended.
+    /// </summary>
     public static LocalTransaction? Find(DbTransaction transaction)
     {
         try
         {
-            // Most drivers set the connection to null. SqlClient would make the owner's rollback throw if it were asked anything else then.
+            // Most drivers set Connection to null when the transaction ends. Accessing any other member then would make the owner's rollback throw on
+            // SqlClient.
             if (transaction.Connection is not { State: ConnectionState.Open } connection)
                 return null;
 
-            // After the end, Npgsql keeps the connection, but no longer returns the isolation level.
+            // Npgsql retains the connection, but throws for the isolation level.
             _ = transaction.IsolationLevel;
             return new LocalTransaction(connection, transaction);
         }
@@ -33,10 +36,10 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    /// <summary>Rolls back, unless the driver knows that the server has done so.</summary>
+    /// <summary>Rolls back, unless the driver knows that the database has already done so.</summary>
     public Task RollbackAsync() => Find(_transaction) is null ? Task.CompletedTask : _transaction.RollbackAsync(CancellationToken.None);
 
-    /// <summary>Runs statements that are meant to fail. Returns their error.</summary>
+    /// <summary>Runs statements that are expected to fail. Returns their error, or null if they succeed.</summary>
     public async Task<DbException?> FailAsync(string statements)
     {
         try
@@ -57,15 +60,18 @@ internal sealed class LocalTransaction : FencedTransaction
 
         try
         {
-            // What works depends on the driver as much as on the database. On MySQL, for example, no error makes a whole transaction fail.
-            // The way for SQL Server blocks the connection until it is closed, which applications with a dialect of their own do not expect.
-            await (SqlDatabase.Of(Connection) is { } database && (database != SqlDatabase.SqlServer || SqlDatabase.Of(dialect) == database)
-                ? database.DoomAsync(this)
-                : DoomByStatementAsync(dialect.Doom)).ConfigureAwait(false);
+            // The method depends on both the driver and the database. On MySQL, for example, no error aborts a whole transaction. The method for SQL Server
+            // blocks the connection until it's closed, so it isn't used for a custom dialect, whose application doesn't expect that.
+            var database = SqlDatabase.Of(Connection);
+            var isCustomSqlServerDialect = database == SqlDatabase.SqlServer && SqlDatabase.Of(dialect) != database;
+            if (database is null || isCustomSqlServerDialect)
+                await DoomByStatementAsync(dialect.Doom).ConfigureAwait(false);
+            else
+                await database.DoomAsync(this).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsFailureOfConnection(failure))
         {
-            // The driver failed, so the server has not received the statement. When the connection closes, the server rolls back.
+            // The driver failed, so the database hasn't received the statement. It rolls back when the connection closes.
             await Connection.CloseAsync().ConfigureAwait(false);
         }
     }
@@ -78,8 +84,10 @@ internal sealed class LocalTransaction : FencedTransaction
             return;
         }
 
-        // An error with a SQL state comes from the server. If the next statement works, the transaction has not failed.
-        if (await FailAsync(statement).ConfigureAwait(false) is not { SqlState: not null } || await FailAsync("SELECT 1").ConfigureAwait(false) is null)
+        // Only an error with a SQLSTATE comes from the database. If the next statement succeeds, that error hasn't aborted the transaction.
+        var hasDatabaseError = await FailAsync(statement).ConfigureAwait(false) is { SqlState: not null };
+        var isAborted = hasDatabaseError && await FailAsync("SELECT 1").ConfigureAwait(false) is not null;
+        if (!isAborted)
         {
             await RollbackAsync().ConfigureAwait(false);
             await Connection.CloseAsync().ConfigureAwait(false);

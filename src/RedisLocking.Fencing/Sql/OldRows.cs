@@ -2,13 +2,14 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>Removes old rows in batches. It walks along the primary key, so it reads the table once and needs no other index.</summary>
+/// <summary>Removes old rows in batches. It scans in primary key order, so it reads the table once and needs no other index.</summary>
 internal static class OldRows
 {
     public static Task<long> RemoveAsync(DbConnection connection, SqlTable table, string timeColumn, TimeSpan age, CancellationToken cancellationToken)
     {
         var database = table.Database ?? throw new NotSupportedException(
-            $"Old rows are removed only with a built-in dialect, because the columns of '{table.Name}' are unknown. Delete them with a statement of your own.");
+            $"Old rows are removed only with a built-in dialect, because the columns of '{table.Name}' are unknown. "
+            + "Delete the rows with a custom statement.");
         var (findFirst, findNext, delete) = Statements(database, table.KeyColumn, timeColumn);
         var session = new SqlSession(connection);
         var time = SqlValue.Milliseconds(-age);
@@ -18,7 +19,8 @@ internal static class OldRows
             var batch = await session.FindAsync(table.Fill(findFirst), [time], cancellationToken).ConfigureAwait(false);
             while (batch is [not DBNull and var first, var last])
             {
-                removed += await session.ExecuteAsync(table.Fill(delete), [time, new("@first", first), new("@last", last)], cancellationToken).ConfigureAwait(false);
+                removed += await session.ExecuteAsync(table.Fill(delete), [time, new("@first", first), new("@last", last)], cancellationToken)
+                    .ConfigureAwait(false);
                 batch = await session.FindAsync(table.Fill(findNext), [time, new("@last", last)], cancellationToken).ConfigureAwait(false);
             }
 
@@ -26,12 +28,12 @@ internal static class OldRows
         }, cancellationToken);
     }
 
-    /// <summary>Two statements that return the first and the last key of a batch, and one that deletes it.</summary>
+    /// <summary>Returns the queries for the key range of the first and of each later batch, and the statement that deletes a batch.</summary>
     public static (string First, string Next, string Delete) Statements(SqlDatabase database, string key, string timeColumn)
     {
         var isOld = $"{timeColumn} <= {database.Later}";
 
-        // The delete compares the age again, because a transaction may have used the row since it was selected.
+        // The delete checks the age again, because a transaction might have used the row since it was selected.
         return (Find(isOld), Find($"{key} > @last AND {isOld}"), database.Alone(database.DeleteUnlocked(key, $"{key} BETWEEN @first AND @last AND {isOld}")));
 
         string Find(string condition) => database.Alone($"SELECT min({key}), max({key}) FROM ({database.SelectBatch(key, condition)}) AS batch");

@@ -4,7 +4,7 @@ using System.Transactions;
 
 namespace RedisLocking.Sql;
 
-/// <summary>The transaction of a <see cref="TransactionScope"/>. The scope starts it on the connection, and commits it or rolls it back.</summary>
+/// <summary>Represents the transaction of a <see cref="TransactionScope"/>. The scope begins it on the connection, and commits it or rolls it back.</summary>
 internal sealed class ScopeTransaction : FencedTransaction
 {
     private readonly Transaction _transaction;
@@ -14,7 +14,7 @@ internal sealed class ScopeTransaction : FencedTransaction
 
     public override bool IsOpen => StatusOf(_transaction) == TransactionStatus.Active;
 
-    /// <summary>Null once the scope is disposed.</summary>
+    /// <summary>Returns the status of the transaction, or null if its scope is disposed.</summary>
     public static TransactionStatus? StatusOf(Transaction transaction)
     {
         try
@@ -27,26 +27,30 @@ internal sealed class ScopeTransaction : FencedTransaction
         }
     }
 
-    /// <summary>For a connection that has joined the transaction already.</summary>
+    /// <summary>Returns a wrapper for a connection that is already enlisted in the transaction.</summary>
     public static ScopeTransaction Joined(DbConnection connection, Transaction transaction) => new(connection, transaction);
 
-    /// <summary>Lets the connection join the transaction of the current scope.</summary>
+    /// <summary>Enlists the connection in the transaction of the current scope.</summary>
     /// <exception cref="InvalidOperationException">There is no scope, or the connection has another transaction, or cannot join the scope's.</exception>
     public static ScopeTransaction Join(DbConnection connection, LockName name)
     {
         var transaction = System.Transactions.Transaction.Current ?? throw new InvalidOperationException(
-            $"There is no TransactionScope around the guard of lock '{name}'. Give it {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}, "
-            + "without which it ends at the first await; or begin a transaction on the connection, and guard that.");
+            $"There is no TransactionScope around the guard of lock '{name}'. "
+            + $"Create the scope with {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}, so that it flows "
+            + "across await. Alternatively, begin a transaction on the connection, and guard that.");
         try
         {
-            // A connection that was opened before the scope, or with Enlist=false, would commit each statement. If it has already joined, this has no effect.
+            // A connection that was opened before the scope, or with Enlist=false, would autocommit each statement. If it's already enlisted, this call has
+            // no effect.
             connection.EnlistTransaction(transaction);
             return new ScopeTransaction(connection, transaction);
         }
         catch (NotSupportedException failure)
         {
             throw new InvalidOperationException(
-                $"A {connection.GetType().Name} cannot join the TransactionScope around the guard of lock '{name}'. Begin a transaction on the connection, and guard that.", failure);
+                $"A {connection.GetType().Name} cannot join the TransactionScope around the guard of lock '{name}'. "
+                + "Begin a transaction on the connection, and guard that.",
+                failure);
         }
     }
 
@@ -54,13 +58,13 @@ internal sealed class ScopeTransaction : FencedTransaction
     {
         _transaction.Rollback();
 
-        // The connection no longer belongs to the transaction, and would commit the next statements.
+        // The connection no longer belongs to the transaction, and would autocommit the next statements.
         if (Connection.State == ConnectionState.Open)
             await Connection.CloseAsync().ConfigureAwait(false);
         Connection.StateChange += RefuseToOpenInScope;
     }
 
-    // Dapper and EF Core open a closed connection. With Enlist=false, the driver would not notice that the scope has failed.
+    // Dapper and EF Core reopen a closed connection. With Enlist=false, the driver wouldn't detect that the scope has failed.
     private void RefuseToOpenInScope(object sender, StateChangeEventArgs change)
     {
         if (change.CurrentState != ConnectionState.Open)

@@ -2,15 +2,16 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>What differs between the built-in databases. In statements, <c>{table}</c> stands for the table.</summary>
+/// <summary>Provides the SQL and error handling of one built-in database. In statements, <c>{table}</c> is the placeholder for the table name.</summary>
 internal abstract class SqlDatabase
 {
-    /// <summary>Returns a row if the lease is the latest that has claimed its lock. It locks nothing.</summary>
+    /// <summary>A query that returns a row if the fence row has this lease. It acquires no locks.</summary>
     public const string FindClaim = $"SELECT token FROM {{table}} WHERE {IsClaimed}";
 
-    protected const string IsClaimed = "resource = @resource AND token = @token AND lease_id = @lease_id", IsLater = "resource = @resource AND token > @token";
+    protected const string IsClaimed = "resource = @resource AND token = @token AND lease_id = @lease_id";
+    protected const string IsLater = "resource = @resource AND token > @token";
 
-    /// <summary>The rows that one statement removes. SQL Server locks the whole table from 5,000 on.</summary>
+    /// <summary>The number of rows that one statement removes. SQL Server escalates to a table lock at 5,000 rows.</summary>
     protected const string BatchSize = "1000";
 
     public static SqlDatabase PostgreSql { get; } = new PostgreSqlDatabase();
@@ -21,7 +22,7 @@ internal abstract class SqlDatabase
 
     public static SqlDatabase SqlServer { get; } = new SqlServerDatabase();
 
-    /// <summary>Its member of <see cref="SqlFenceDialect"/>.</summary>
+    /// <summary>Gets the name of the corresponding <see cref="SqlFenceDialect"/> property.</summary>
     public abstract string Name { get; }
 
     /// <inheritdoc cref="SqlFenceDialect.Guard"/>
@@ -31,8 +32,8 @@ internal abstract class SqlDatabase
     public abstract string? Doom { get; }
 
     /// <summary>
-    /// Like <see cref="FindClaim"/>, and makes the next claim wait for the transaction. The lock is shared, because a holder can have several
-    /// transactions at once. SQLite needs none, because it has one writer.
+    /// Gets a query like <see cref="FindClaim"/> that also locks the row, so that the next holder waits for the transaction. The lock is shared, because one
+    /// holder can have multiple concurrent transactions. SQLite needs no lock, because it allows only one writer.
     /// </summary>
     public virtual string ShareRow => FindClaim;
 
@@ -42,34 +43,45 @@ internal abstract class SqlDatabase
     /// </summary>
     public virtual string TouchRow => ShareRow;
 
-    /// <summary>Returns a row if a later lease has claimed the lock. A query that locks nothing would fix MySQL's snapshot before the claim.</summary>
+    /// <summary>
+    /// Gets a locking query that returns a row if the fence row has a newer token. A non-locking query would create MySQL's snapshot before the token is
+    /// recorded.
+    /// </summary>
     public string ShareLaterRow => ShareRow.Replace(IsClaimed, IsLater, StringComparison.Ordinal);
 
-    /// <summary>The same, but it waits for no transaction.</summary>
+    /// <summary>Gets a query like <see cref="ShareLaterRow"/> that doesn't wait for other transactions.</summary>
     public virtual string FindLaterRow => $"SELECT token FROM {{table}} WHERE {IsLater}";
 
-    /// <summary>Returns whether the session <c>@session</c> exists, and whether its transaction has written this table. Null if it cannot be asked.</summary>
+    /// <summary>
+    /// Gets a query that returns whether the session <c>@session</c> exists, and whether its transaction has written this table. It's null if the database
+    /// can't report that.
+    /// </summary>
     public virtual string? DescribeSession => null;
 
     public abstract AnswerStatements Answers { get; }
 
-    /// <summary>Reads the record <c>@name</c>, unless it has ended.</summary>
+    /// <summary>Gets a query that reads the idempotency record <c>@name</c>, unless it has expired.</summary>
     public string FindAnswer => $"SELECT token, request, answer FROM {{table}} WHERE name = @name AND ends_at > {Now}";
 
-    /// <summary>An expression for the server's time.</summary>
+    /// <summary>Gets an expression for the database server's current time.</summary>
     public abstract string Now { get; }
 
-    /// <summary>An expression for the server's time plus <c>@milliseconds</c>, which may be negative.</summary>
+    /// <summary>Gets an expression for the database server's current time plus <c>@milliseconds</c>, which can be negative.</summary>
     public abstract string Later { get; }
 
-    /// <summary>Returns a row if the table is of the right kind. Null if the statements fail on a wrong table anyway.</summary>
+    /// <summary>
+    /// Gets a query that returns a row if the table has the required structure. It's null if the statements would fail on a wrong table anyway.
+    /// </summary>
     public virtual string? TableCheck => null;
 
-    /// <summary>The database whose guard the dialect has. Null if the application has written its own.</summary>
+    /// <summary>Returns the built-in database whose guard statement the dialect uses, or null for a custom dialect.</summary>
     public static SqlDatabase? Of(SqlFenceDialect dialect) =>
         Array.Find([PostgreSql, MySql, Sqlite, SqlServer], database => string.Equals(database.Guard, dialect.Guard, StringComparison.Ordinal));
 
-    /// <summary>The database of a known driver. Profilers wrap connections and commands, but not parameters.</summary>
+    /// <summary>
+    /// Returns the database of a known driver, or null. It's identified by the parameter type, because profilers wrap connections and commands but not
+    /// parameters.
+    /// </summary>
     public static SqlDatabase? Of(DbConnection connection)
     {
         using var command = connection.CreateCommand();
@@ -86,7 +98,7 @@ internal abstract class SqlDatabase
         _ => null,
     };
 
-    /// <summary>The script that creates a table. It is also a file of the package.</summary>
+    /// <summary>Returns the script that creates a table. The package also contains this script as a file.</summary>
     public string ReadScript(string table)
     {
         using var script = typeof(SqlDatabase).Assembly.GetManifestResourceStream($"{Name}/{table}.sql")!;
@@ -97,25 +109,25 @@ internal abstract class SqlDatabase
     /// <summary>Whether the error means that the table is missing, or has other columns or another key.</summary>
     public abstract bool IsOtherTable(DbException failure);
 
-    /// <summary>Whether the server has rolled back a statement because of a concurrent one, so that it can be sent again.</summary>
+    /// <summary>Returns whether the database has rolled back a statement because of a concurrent one, so that it can be retried.</summary>
     public virtual bool IsConflict(DbException failure) => false;
 
     /// <summary>Whether the error comes from <see cref="InTransaction"/>.</summary>
     public virtual bool IsOutsideOfTransaction(DbException failure) => false;
 
-    /// <summary>The value of the key column for an escaped name. Different names get different keys.</summary>
+    /// <summary>Returns the value of the key column for an escaped lock name. Different names have different keys.</summary>
     public virtual object Key(string name) => name;
 
-    /// <summary>The size that a parameter with this value declares. Null leaves it to the driver.</summary>
+    /// <summary>Returns the size to declare for a parameter with this value, or null to use the driver's default.</summary>
     public virtual int? ParameterSize(object value) => null;
 
-    /// <summary>The statements, for a connection without a transaction.</summary>
+    /// <summary>Adapts statements to run on a connection without a transaction.</summary>
     public virtual string Alone(string statements) => statements;
 
-    /// <summary>The statements, made to fail outside of a transaction if the driver does not notice its end.</summary>
+    /// <summary>Adapts statements so that they fail outside of a transaction, for a driver that doesn't detect that the transaction has ended.</summary>
     public virtual string InTransaction(string statements) => statements;
 
-    /// <summary>Runs statements for each claim. Returns the claims for which they have returned no row.</summary>
+    /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>
     public virtual async Task<List<FenceClaim>> FindMissingAsync(
         SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
     {
@@ -129,21 +141,24 @@ internal abstract class SqlDatabase
         return missing;
     }
 
-    /// <summary>Guards the transaction. Returns the first claim that was refused.</summary>
+    /// <summary>Guards the transaction. Returns the first lock that was rejected, or null.</summary>
     public virtual async Task<FenceClaim?> GuardAsync(
         FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken) =>
         (await FindMissingAsync(transaction, Guard, table, claims, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
 
-    /// <summary>Rolls back, and leaves the connection in a state in which the owner of the transaction can write nothing.</summary>
+    /// <summary>Rolls back, and leaves the connection in a state in which the transaction's owner can't write.</summary>
     public abstract Task DoomAsync(LocalTransaction transaction);
 
-    /// <summary>Lets the server end the transaction if it is idle for too long, from the next statement on. A stricter limit stays.</summary>
+    /// <summary>
+    /// Makes the database terminate the transaction if it's idle for too long, starting with the next statement. An existing stricter limit is preserved.
+    /// </summary>
     /// <returns>The statement that removes the limit, or null if none is needed.</returns>
-    public virtual Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+    public virtual Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken) =>
+        Task.FromResult<string?>(null);
 
-    /// <summary>Selects the first keys of the rows that meet the condition, without waiting for a lock.</summary>
+    /// <summary>Returns a query for the first batch of keys whose rows meet the condition. The query doesn't wait for locks.</summary>
     public virtual string SelectBatch(string key, string condition) => $"SELECT {key} FROM {{table}} WHERE {condition} ORDER BY {key} LIMIT {BatchSize}";
 
-    /// <summary>Deletes the rows that meet the condition, except those that a transaction has locked.</summary>
+    /// <summary>Returns a statement that deletes the rows that meet the condition, except those that a transaction has locked.</summary>
     public abstract string DeleteUnlocked(string key, string condition);
 }

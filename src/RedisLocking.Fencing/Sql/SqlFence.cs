@@ -5,29 +5,29 @@ using RedisLocking.Sql;
 namespace RedisLocking;
 
 /// <summary>
-/// Lets a database refuse the writes of a holder that has lost its lock without noticing it. A table contains, for each lock, the latest lease
-/// that has written. Earlier leases are refused. Immutable and thread-safe.
+/// Makes a database reject the writes of a holder that has lost its lock without detecting it. A fence table stores the most recent lease of each lock, and
+/// older leases are rejected. This class is immutable and thread-safe.
 /// </summary>
 /// <remarks>
-/// The guard must be the first statement of the transaction, before the reads that decide what is written. From there on, transactions of one
-/// lock run one after the other. It works with any ADO.NET transaction, so also with those of Dapper and Entity Framework.
+/// The guard must be the first statement of the transaction, before the reads that determine what is written. From then on, the transactions of one lock run
+/// sequentially. It works with any ADO.NET transaction, including those of Dapper and Entity Framework Core.
 /// </remarks>
 public sealed class SqlFence
 {
     /// <summary>The default name of the fence table: <c>lock_fence</c>.</summary>
     public const string DefaultTable = "lock_fence";
 
-    /// <summary>Replaces the lease id if the token was raised without a lease.</summary>
+    /// <summary>The value that is stored as the lease ID if the token was raised without a lease.</summary>
     private const string RaisedBy = "raised";
 
     private readonly SqlTable _table;
 
-    /// <summary>Creates a fence that uses a table in the application's database.</summary>
+    /// <summary>Initializes a new instance of the <see cref="SqlFence"/> class for a table in the application's database.</summary>
     /// <param name="table">
-    /// <c>table</c> or <c>schema.table</c>. Statements contain it unquoted. Applications whose locks are in different stores, or have different
-    /// key prefixes, need different tables, because their tokens cannot be compared.
+    /// The table name, as <c>table</c> or <c>schema.table</c>. It's inserted into statements without quotes. Applications that use different lock stores or
+    /// key prefixes need different tables, because their tokens aren't comparable.
     /// </param>
-    /// <param name="dialect">The SQL of the database. Null uses PostgreSQL.</param>
+    /// <param name="dialect">The SQL dialect of the database, or null for PostgreSQL.</param>
     /// <exception cref="ArgumentException"><paramref name="table"/> is not a valid name.</exception>
     public SqlFence(string table = DefaultTable, SqlFenceDialect? dialect = null)
         : this(SqlTable.OfFences(TableName.Parse(table), dialect ?? SqlFenceDialect.PostgreSql))
@@ -36,35 +36,39 @@ public sealed class SqlFence
 
     internal SqlFence(SqlTable table) => _table = table;
 
-    /// <summary>The fence table.</summary>
+    /// <summary>Gets the name of the fence table.</summary>
     public string Table => _table.Name;
 
-    /// <summary>The script that creates the fence table if it is missing. Use it if another tool runs your migrations.</summary>
+    /// <summary>Gets a script that creates the fence table if it doesn't exist. Use it if another tool runs your migrations.</summary>
     public string CreateTableScript => _table.Fill(_table.Dialect.CreateTable);
 
-    /// <summary>Creates the fence table if it is missing. It may run at every start, also on several servers at the same time.</summary>
-    /// <param name="connection">An open connection. On MySQL, the statement commits a transaction that the connection is in.</param>
+    /// <summary>
+    /// Creates the fence table if it doesn't exist. It's safe to call at every startup, even from multiple application instances concurrently.
+    /// </summary>
+    /// <param name="connection">An open connection. On MySQL, the statement commits any transaction that is open on the connection.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="ArgumentException">The connection is not open.</exception>
-    /// <exception cref="DbException">The database refused, for example because its user may not create tables.</exception>
-    /// <exception cref="InvalidOperationException">The dialect does not fit the connection.</exception>
+    /// <exception cref="DbException">The database rejected the statement, for example because the user can't create tables.</exception>
+    /// <exception cref="InvalidOperationException">The dialect doesn't match the connection.</exception>
     public async Task EnsureTableAsync(DbConnection connection, CancellationToken cancellationToken = default) =>
         await _table.EnsureAsync(Open(connection), CreateTableScript, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
-    /// Lets the transaction continue if no later holder of the lock has written. Locks the row of the lock in the fence table until the transaction
-    /// ends. If the lease is for several locks, all of them are checked, and all must pass.
+    /// Records the lease's fencing token in the transaction, and throws if a newer holder has recorded its token. The lock's fence row remains locked until
+    /// the transaction ends. If the lease covers multiple locks, all of them must pass the check.
     /// </summary>
     /// <param name="transaction">An open transaction that has not yet read the data on which its writes depend.</param>
-    /// <param name="lease">The lease for the writes. It may guard many transactions, also at the same time.</param>
-    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
-    /// <exception cref="LockLostException">The lease is lost, or a later lease (or another one with the same token) has written.</exception>
+    /// <param name="lease">The lease that protects the writes. It can guard multiple transactions, even concurrently.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
+    /// <exception cref="LockLostException">The lease is lost, or the fence row has a newer token or the same token from another lease.</exception>
     /// <exception cref="ArgumentException">The transaction has ended, or its connection is not open.</exception>
-    /// <exception cref="InvalidOperationException">The fence table is missing or is not a fence table, or the dialect does not fit the connection.</exception>
-    /// <exception cref="DbException">
-    /// The database's own error, such as a serialization failure (40001). It says nothing about the lease. Run the transaction again.
+    /// <exception cref="InvalidOperationException">
+    /// The fence table is missing or has the wrong structure, or the dialect doesn't match the connection.
     /// </exception>
-    /// <remarks>If this fails for any reason, the transaction cannot be committed any more.</remarks>
+    /// <exception cref="DbException">
+    /// The database reported an error, such as a serialization failure (40001). This doesn't mean that the lease is lost. Retry the transaction.
+    /// </exception>
+    /// <remarks>If this method fails for any reason, the transaction can no longer be committed.</remarks>
     public Task GuardAsync(DbTransaction transaction, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
@@ -72,14 +76,16 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Lets the transaction continue if no later holder of the lock has written, and lets the database end it if it is idle for too long. A holder
-    /// that is paused inside its transaction then does not block the next one. SQLite and SQL Server have no such limit.
+    /// Records the lease's fencing token in the transaction, and throws if a newer holder has recorded its token. The database also terminates the
+    /// transaction if it's idle for too long, so that a paused holder doesn't block the next one. SQLite and SQL Server have no such limit.
     /// </summary>
     /// <param name="transaction">An open transaction that has not yet read the data on which its writes depend.</param>
-    /// <param name="lease">The lease for the writes.</param>
-    /// <param name="idleLimit">The longest time between two statements, such as the TTL of the lock: 100 ms to 24 h. MySQL rounds it up to seconds.</param>
-    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
-    /// <returns>Dispose it after the commit and before the connection, because on MySQL the limit is a setting of the connection.</returns>
+    /// <param name="lease">The lease that protects the writes.</param>
+    /// <param name="idleLimit">The maximum time between two statements, such as the lock's TTL: 100 ms to 24 h. MySQL rounds it up to whole seconds.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
+    /// <returns>
+    /// An object that removes the limit. Dispose it after the commit and before the connection, because on MySQL the limit is a connection setting.
+    /// </returns>
     /// <inheritdoc cref="GuardAsync(DbTransaction, ILockLease, CancellationToken)"/>
     public Task<IAsyncDisposable> GuardAsync(DbTransaction transaction, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
     {
@@ -88,19 +94,19 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Lets the surrounding <see cref="System.Transactions.TransactionScope"/> continue if no later holder of the lock has written. The connection
-    /// joins the transaction if needed.
+    /// Records the lease's fencing token in the ambient <see cref="System.Transactions.TransactionScope"/>, and throws if a newer holder has recorded its
+    /// token. The connection is enlisted in the transaction if necessary.
     /// </summary>
     /// <param name="connection">An open connection that has not yet read the data on which its writes depend.</param>
-    /// <param name="lease">The lease for the writes.</param>
-    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
-    /// <exception cref="LockLostException">The lease is lost, or a later lease (or another one with the same token) has written.</exception>
+    /// <param name="lease">The lease that protects the writes.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
+    /// <exception cref="LockLostException">The lease is lost, or the fence row has a newer token or the same token from another lease.</exception>
     /// <exception cref="ArgumentException">The connection is not open.</exception>
     /// <exception cref="InvalidOperationException">
-    /// There is no surrounding scope, or the connection has its own transaction. Or the fence table is missing, or is not a fence table.
+    /// There is no ambient scope, the connection has a local transaction, or the fence table is missing or has the wrong structure.
     /// </exception>
-    /// <exception cref="DbException">The database's own error, such as a serialization failure (40001). Run the scope again.</exception>
-    /// <remarks>If this fails for any reason, the scope cannot be committed any more, and the connection is closed.</remarks>
+    /// <exception cref="DbException">The database reported an error, such as a serialization failure (40001). Retry the scope.</exception>
+    /// <remarks>If this method fails for any reason, the scope can no longer be committed, and the connection is closed.</remarks>
     public Task GuardAsync(DbConnection connection, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
@@ -108,14 +114,14 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Lets the surrounding <see cref="System.Transactions.TransactionScope"/> continue if no later holder of the lock has written, and lets the
-    /// database end it if it is idle for too long. SQL Server has no such limit.
+    /// Records the lease's fencing token in the ambient <see cref="System.Transactions.TransactionScope"/>, and throws if a newer holder has recorded its
+    /// token. The database also terminates the transaction if it's idle for too long. SQL Server has no such limit.
     /// </summary>
     /// <param name="connection">An open connection that has not yet read the data on which its writes depend.</param>
-    /// <param name="lease">The lease for the writes.</param>
-    /// <param name="idleLimit">The longest time between two statements: 100 ms to 24 h.</param>
-    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
-    /// <returns>Dispose it before the connection. On MySQL that ends the limit.</returns>
+    /// <param name="lease">The lease that protects the writes.</param>
+    /// <param name="idleLimit">The maximum time between two statements: 100 ms to 24 h.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
+    /// <returns>An object that removes the limit on MySQL. Dispose it before the connection.</returns>
     /// <inheritdoc cref="GuardAsync(DbConnection, ILockLease, CancellationToken)"/>
     public Task<IAsyncDisposable> GuardAsync(DbConnection connection, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
     {
@@ -124,12 +130,12 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Refuses all leases of the lock with a smaller token, as soon as the transaction is committed. Call it with the token that
-    /// <see cref="ILockAdministration.ForceReleaseAsync"/> returns when an administrator takes a lock away, so that the former holder can write
-    /// nothing more. If a later lease has already written, nothing changes.
+    /// Records a fencing token without a lease, so that all leases of the lock with a smaller token are rejected after the transaction commits. Call this
+    /// with the token that <see cref="ILockAdministration.ForceReleaseAsync"/> returns, so that the previous holder can no longer write. If the row already
+    /// has a newer token, nothing changes.
     /// </summary>
     /// <param name="transaction">An open transaction.</param>
-    /// <param name="name">The lock.</param>
+    /// <param name="name">The name of the lock.</param>
     /// <param name="token">The token, such as <see cref="ForcedRelease.FencingToken"/>.</param>
     /// <param name="cancellationToken">Cancels the wait for a transaction of the same lock.</param>
     /// <inheritdoc cref="GuardAsync(DbTransaction, ILockLease, CancellationToken)"/>
@@ -140,15 +146,19 @@ public sealed class SqlFence
         return open.RunOrDoomAsync(_table, idleLimit: null, () => FindRefusedAsync(open, [new(name, token, RaisedBy)], cancellationToken), cancellationToken);
     }
 
-    /// <summary>Removes the rows of locks that were not guarded for a long time, 1,000 a statement. It skips rows that a transaction has locked.</summary>
-    /// <param name="connection">An open connection without a transaction, also without that of a scope. Each statement commits.</param>
-    /// <param name="olderThan">2 to 3,650 days. A holder that was paused for longer than this may be able to write.</param>
-    /// <param name="cancellationToken">Cancels the call. Rows that were removed stay removed.</param>
+    /// <summary>
+    /// Removes the rows of locks that haven't been used for a long time, in batches of 1,000. Rows that a transaction has locked are skipped.
+    /// </summary>
+    /// <param name="connection">An open connection that isn't in a transaction or a <c>TransactionScope</c>. Each statement commits immediately.</param>
+    /// <param name="olderThan">The minimum age of a removed row: 2 to 3,650 days. A holder that was paused for longer might be able to write.</param>
+    /// <param name="cancellationToken">Cancels the call. Batches that were already removed aren't restored.</param>
     /// <returns>The number of removed rows.</returns>
     /// <exception cref="ArgumentException">The connection is not open, or <paramref name="olderThan"/> is outside its range.</exception>
-    /// <exception cref="InvalidOperationException">The fence table is missing or is not a fence table, or the dialect does not fit the connection.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The fence table is missing or has the wrong structure, or the dialect doesn't match the connection.
+    /// </exception>
     /// <exception cref="NotSupportedException">The dialect is not a built-in one.</exception>
-    /// <exception cref="DbException">The database refused, for example because its user may not delete.</exception>
+    /// <exception cref="DbException">The database rejected the statement, for example because the user can't delete rows.</exception>
     public Task<long> RemoveOldRowsAsync(DbConnection connection, TimeSpan olderThan, CancellationToken cancellationToken = default) =>
         OldRows.RemoveAsync(Open(connection), _table, "guarded_at", FenceAge.Checked(olderThan), cancellationToken);
 
@@ -162,7 +172,9 @@ public sealed class SqlFence
     private DbConnection Open(DbConnection connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        return connection.State == ConnectionState.Open ? connection : throw new ArgumentException($"The connection for table '{Table}' is not open.", nameof(connection));
+        return connection.State == ConnectionState.Open
+            ? connection
+            : throw new ArgumentException($"The connection for table '{Table}' is not open.", nameof(connection));
     }
 
     internal Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
@@ -187,7 +199,8 @@ public sealed class SqlFence
             }
         }, cancellationToken);
 
-    // GuardOwnTransactions may have locked the row in a transaction of the same request, which would wait for this one. It keeps other holders out.
+    // GuardOwnTransactions might have locked the row in another transaction of the same request. That lock already blocks other holders, and waiting for it
+    // would deadlock the request.
     private async Task<bool> PassesBesideAsync(FencedTransaction transaction, FenceClaim claim, CancellationToken cancellationToken)
     {
         var holders = await DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table)
@@ -205,6 +218,7 @@ public sealed class SqlFence
     internal Task<FenceClaim?> FindRefusedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
         _table.UseAsync(
             transaction,
-            () => _table.Database?.GuardAsync(transaction, _table, claims, cancellationToken) ?? transaction.GuardEachAsync(_table.Dialect.Guard, _table, claims, cancellationToken),
+            () => _table.Database?.GuardAsync(transaction, _table, claims, cancellationToken)
+                ?? transaction.GuardEachAsync(_table.Dialect.Guard, _table, claims, cancellationToken),
             cancellationToken);
 }

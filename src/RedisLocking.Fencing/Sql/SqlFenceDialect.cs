@@ -4,29 +4,30 @@ using RedisLocking.Sql;
 namespace RedisLocking;
 
 /// <summary>
-/// The SQL of a database for <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Four are built in. For a fence in another database, set its
-/// statements here. In all of them, <c>{table}</c> stands for the fence table.
+/// Provides the database-specific SQL for <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Four dialects are built in. To fence another database,
+/// create an instance with its statements. In each statement, <c>{table}</c> is the placeholder for the fence table.
 /// </summary>
 public sealed record SqlFenceDialect
 {
     /// <summary>The placeholder for the fence table in the statements: <c>{table}</c>.</summary>
     public const string TablePlaceholder = "{table}";
 
-    /// <summary>PostgreSQL 10 and later.</summary>
+    /// <summary>Gets the dialect for PostgreSQL 10 and later.</summary>
     public static SqlFenceDialect PostgreSql { get; } = Of(SqlDatabase.PostgreSql);
 
-    /// <summary>MySQL 8 and MariaDB 10.6 and later, with MySqlConnector or MySql.Data.</summary>
+    /// <summary>Gets the dialect for MySQL 8 and MariaDB 10.6 and later, with MySqlConnector or MySql.Data.</summary>
     public static SqlFenceDialect MySql { get; } = Of(SqlDatabase.MySql);
 
-    /// <summary>SQLite 3.35 and later, with Microsoft.Data.Sqlite.</summary>
+    /// <summary>Gets the dialect for SQLite 3.35 and later, with Microsoft.Data.Sqlite.</summary>
     public static SqlFenceDialect Sqlite { get; } = Of(SqlDatabase.Sqlite);
 
-    /// <summary>SQL Server 2016 and later, and Azure SQL, with Microsoft.Data.SqlClient.</summary>
+    /// <summary>Gets the dialect for SQL Server 2016 and later and Azure SQL, with Microsoft.Data.SqlClient.</summary>
     public static SqlFenceDialect SqlServer { get; } = Of(SqlDatabase.SqlServer);
 
     /// <summary>
-    /// Locks the row of the resource until the transaction ends. The lease passes if the row is missing, has a smaller token, or has the same token
-    /// and lease id. The row then gets both values. The first result has a row if the lease passed, and no row if it was refused.
+    /// Gets the SQL that checks a lease and locks the row of the resource until the transaction ends. The lease passes if the row is missing, has a smaller
+    /// token, or has the same token and lease ID. Both values are then written to the row. The first result set must have a row if the lease passed, and no
+    /// row if it was rejected.
     /// </summary>
     /// <value>
     /// One or more statements with the parameters <c>@resource</c> (text), <c>@token</c> (64-bit integer) and <c>@lease_id</c> (text). The row must
@@ -34,19 +35,20 @@ public sealed record SqlFenceDialect
     /// </value>
     public required string Guard { get; init; }
 
-    /// <summary>Creates the fence table if it is missing.</summary>
-    /// <value>Statements without parameters. They may run again, also on several servers at the same time.</value>
+    /// <summary>Gets the SQL that creates the fence table if it doesn't exist.</summary>
+    /// <value>Statements without parameters. They must be safe to run again, even from multiple application instances concurrently.</value>
     public required string CreateTable { get; init; }
 
     /// <summary>
-    /// Statements that make the whole transaction fail, so that it commits nothing, even after a rollback to a savepoint. If it still accepts a
-    /// statement, the connection is closed. With a driver for PostgreSQL, MySQL or SQLite, the fence knows how to do this, and ignores them.
+    /// Gets the SQL that aborts the whole transaction, so that it commits nothing even after a rollback to a savepoint. If the transaction still accepts a
+    /// statement afterward, the connection is closed. This SQL is ignored with a PostgreSQL, MySQL or SQLite driver, for which the fence has a built-in
+    /// method.
     /// </summary>
-    /// <value>Default: null, which rolls back the transaction. This is enough if the driver then refuses further commands on it.</value>
+    /// <value>The default is null, which rolls back the transaction. That is sufficient if the driver then rejects further commands in it.</value>
     public string? Doom { get; init; }
 
-    /// <summary>Whether an error means that the fence table is missing or is not a fence table.</summary>
-    /// <value>Default: never, so that callers get the database's own error.</value>
+    /// <summary>Gets a function that returns whether an error means that the fence table is missing or has the wrong structure.</summary>
+    /// <value>The default always returns false, so that callers receive the original database error.</value>
     public Func<DbException, bool> IsNoFenceTable { get; init; } = static _ => false;
 
     private static SqlFenceDialect Of(SqlDatabase database) => new()

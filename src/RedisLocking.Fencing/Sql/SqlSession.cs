@@ -13,29 +13,31 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
 
     public DbConnection Connection => connection;
 
-    /// <summary>Null without a transaction, and in a scope.</summary>
+    /// <summary>Gets the local transaction, or null without one or in a <c>TransactionScope</c>.</summary>
     public DbTransaction? Transaction => transaction;
 
-    /// <summary>In seconds. Null leaves it to the driver.</summary>
+    /// <summary>Gets or sets the command timeout in seconds, or null to use the driver's default.</summary>
     public int? CommandTimeout { get; set; }
 
-    /// <summary>Whether queries use the synchronous methods of the driver.</summary>
+    /// <summary>Gets or sets whether queries use the driver's synchronous methods.</summary>
     public bool Blocks { get; set; }
 
-    /// <summary>Whether the connection is broken or busy, or the server has refused.</summary>
+    /// <summary>Returns whether the connection is broken or busy, or the database has returned an error.</summary>
     public static bool IsFailureOfConnection(Exception failure) => failure is InvalidOperationException || IsUnavailable(failure);
 
-    /// <summary>Whether the server has not answered, or has refused. Drivers do not wrap all errors of the network.</summary>
+    /// <summary>
+    /// Returns whether the database didn't respond or returned an error. Drivers don't wrap all network errors in a <see cref="DbException"/>.
+    /// </summary>
     public static bool IsUnavailable(Exception failure) => failure is DbException or SocketException or IOException or TimeoutException;
 
     /// <summary>Sends statements without a result before the next command, in the same round trip.</summary>
     public void PrependToNext(string statements) => _prefix = $"{statements};\n";
 
-    /// <summary>Sends a statement behind the next command, in the same round trip.</summary>
+    /// <summary>Sends a statement after the next command, in the same round trip.</summary>
     public void AppendToNext(string statement) => _appendix = $"\n;{statement}";
 
     /// <summary>Returns the first row of each result, or null for a result without rows. Reads to the end, so that no error is missed.</summary>
-    [SuppressMessage("Performance", "CA1849", Justification = "The caller has asked for it.")]
+    [SuppressMessage("Performance", "CA1849", Justification = "The caller has requested synchronous execution.")]
     public async Task<List<object[]?>> QueryAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
     {
         var command = CreateCommand(text, values);
@@ -75,7 +77,8 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
         var command = connection.CreateCommand();
         command.Transaction = transaction;
         command.CommandText = _prefix + text + _appendix;
-        (_prefix, _appendix) = ("", "");
+        _prefix = "";
+        _appendix = "";
         if (CommandTimeout is { } seconds)
             command.CommandTimeout = seconds;
         foreach (var (name, value) in values)

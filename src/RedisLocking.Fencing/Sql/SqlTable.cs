@@ -3,7 +3,7 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>A fence table or a table of answers: its name, its keys, and the errors of a wrong set-up.</summary>
+/// <summary>Represents a fence table or a response table: its name, its key values, and the translation of configuration errors.</summary>
 internal sealed class SqlTable
 {
     private readonly ConcurrentDictionary<(string Server, string Database), bool> _checked = [];
@@ -13,15 +13,19 @@ internal sealed class SqlTable
 
     private SqlTable(TableName name, SqlFenceDialect dialect, string keyColumn, string kind, string remedy)
     {
-        (Dialect, Database, KeyColumn) = (dialect, SqlDatabase.Of(dialect), keyColumn);
-        (_name, _kind, _remedy) = (name, kind, remedy);
+        Dialect = dialect;
+        Database = SqlDatabase.Of(dialect);
+        KeyColumn = keyColumn;
+        _name = name;
+        _kind = kind;
+        _remedy = remedy;
     }
 
     public string Name => _name.Delimited;
 
     public SqlFenceDialect Dialect { get; }
 
-    /// <summary>Null if the application has written the dialect.</summary>
+    /// <summary>Gets the built-in database, or null for a custom dialect.</summary>
     public SqlDatabase? Database { get; }
 
     public string KeyColumn { get; }
@@ -33,19 +37,19 @@ internal sealed class SqlTable
         new(name, dialect, "resource", "fence table", remedy ?? CreateWith(nameof(SqlFence)));
 
     public static SqlTable OfAnswers(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
-        new(name, dialect, "name", "table of answers", remedy ?? CreateWith(nameof(SqlAnswerStore)));
+        new(name, dialect, "name", "response table", remedy ?? CreateWith(nameof(SqlAnswerStore)));
 
     /// <summary>Identifies the table among all databases. The connection must be open.</summary>
     public string PlaceOn(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
 
-    /// <summary>Puts the name into a statement, also where it stands as a string.</summary>
+    /// <summary>Replaces the table placeholder in a statement, including where it appears in a string literal.</summary>
     public string Fill(string statement) => statement
         .Replace($"'{SqlFenceDialect.TablePlaceholder}'", $"'{Name.Replace("'", "''", StringComparison.Ordinal)}'", StringComparison.Ordinal)
         .Replace(SqlFenceDialect.TablePlaceholder, Name, StringComparison.Ordinal);
 
     /// <summary>
-    /// The name of the lock in the table. It is the same text, so that people can find it. PostgreSQL's text type accepts all characters except
-    /// U+0000, which is escaped. The backslash is escaped too, because otherwise two names could become one.
+    /// Returns the key of a lock in the table. It's the lock name itself, so that operators can find the row. U+0000 is escaped, because PostgreSQL's text
+    /// type doesn't accept it. The backslash is also escaped, because two names could otherwise map to the same key.
     /// </summary>
     public object Key(LockName name)
     {
@@ -66,7 +70,7 @@ internal sealed class SqlTable
         }
     }
 
-    /// <summary>Runs statements on the table, and replaces the errors of a wrong set-up with ones that name the remedy.</summary>
+    /// <summary>Runs statements on the table, and replaces errors that indicate a misconfiguration with exceptions that explain the remedy.</summary>
     public async Task<T> UseAsync<T>(SqlSession session, Func<Task<T>> use, CancellationToken cancellationToken)
     {
         try
@@ -77,8 +81,8 @@ internal sealed class SqlTable
         }
         catch (DbException failure) when (cancellationToken.IsCancellationRequested)
         {
-            // MySql.Data and SqlClient report a cancellation as an error of the server.
-            throw new OperationCanceledException($"The statement on '{Name}' was cancelled.", failure, cancellationToken);
+            // MySql.Data and SqlClient report a cancellation as a database error.
+            throw new OperationCanceledException($"The statement on '{Name}' was canceled.", failure, cancellationToken);
         }
         catch (Exception failure) when (FindOtherDatabase(session.Connection, failure) is { } actual)
         {
@@ -99,7 +103,7 @@ internal sealed class SqlTable
     private static string CreateWith(string owner) =>
         $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
 
-    // Only a failure is explained, because a dialect may work on a database that it was not written for.
+    // The dialect is checked only after a failure, because a dialect can work on a database that it wasn't written for.
     private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure) =>
         failure is not OperationCanceledException && Database is not null && SqlDatabase.Of(connection) is { } actual && actual != Database ? actual : null;
 
@@ -116,7 +120,11 @@ internal sealed class SqlTable
 
         SqlValue[] values = [new("@schema", _name.Schema), new("@table", _name.Table), new("@key", KeyColumn)];
         if (await session.FindAsync(check, values, cancellationToken).ConfigureAwait(false) is null)
-            throw new InvalidOperationException($"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");
+        {
+            throw new InvalidOperationException(
+                $"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");
+        }
+
         _checked[place] = true;
     }
 }

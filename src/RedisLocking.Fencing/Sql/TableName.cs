@@ -2,20 +2,21 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Sql;
 
-/// <summary>The name of a table.</summary>
-/// <param name="Delimited">As it is put into statements, with quotes if it needs them.</param>
-/// <param name="Schema">Without quotes. Empty for the default schema.</param>
-/// <param name="Table">Without quotes.</param>
+/// <summary>Represents the name of a table.</summary>
+/// <param name="Delimited">The name as it's inserted into statements, with quotes if necessary.</param>
+/// <param name="Schema">The unquoted schema, or an empty string for the default schema.</param>
+/// <param name="Table">The unquoted table name.</param>
 internal sealed partial record TableName(string Delimited, string Schema, string Table)
 {
-    /// <summary>Reads a name that needs no quotes.</summary>
+    /// <summary>Parses a name that needs no quotes.</summary>
     public static TableName Parse(string table)
     {
         ArgumentNullException.ThrowIfNull(table);
         if (!Plain().IsMatch(table))
         {
             throw new ArgumentException(
-                "A table is named 'table' or 'schema.table', each of letters (a to z), digits and underscores, 63 at most, not beginning with a digit.", nameof(table));
+                "The name must be 'table' or 'schema.table'. Each part can have up to 63 ASCII letters, digits and underscores, and cannot start with a digit.",
+                nameof(table));
         }
 
         var dot = table.IndexOf('.', StringComparison.Ordinal);

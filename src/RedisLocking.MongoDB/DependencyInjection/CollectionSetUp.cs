@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>Creates the collections before any other hosted service starts, and so before the first request or job.</summary>
+/// <summary>Creates the collections before any other hosted service starts, so that they exist before the first request or job.</summary>
 internal sealed class CollectionSetUp(MongoFence fence, MongoAnswerStore answers) : IHostedLifecycleService
 {
     public async Task StartingAsync(CancellationToken cancellationToken)

@@ -2,17 +2,22 @@ using MongoDB.Bson.Serialization;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>The driver refuses a document with a field that its class lacks. A mark would then break every later read of that document.</summary>
+/// <summary>
+/// Verifies that a document class tolerates the fence field. The driver fails to deserialize a field that the class lacks, so a fenced write would otherwise
+/// break every later read of the document.
+/// </summary>
 internal static class DocumentClasses
 {
-    /// <summary>Checks the class, and those derived from it that the driver knows. A serializer of the application is trusted.</summary>
-    /// <exception cref="InvalidOperationException">One of the classes could not be read with a mark.</exception>
+    /// <summary>Checks the class and its registered derived classes. A custom serializer isn't checked.</summary>
+    /// <exception cref="InvalidOperationException">One of the classes can't be deserialized from a document with the fence field.</exception>
     public static void ThrowIfUnreadable<TDocument>(IBsonSerializer<TDocument> serializer)
     {
         if (serializer is not BsonClassMapSerializer<TDocument> && !typeof(TDocument).IsInterface)
             return;
 
-        var classes = BsonClassMap.GetRegisteredClassMaps().Select(static map => map.ClassType).Where(static type => !type.IsAbstract && type.IsAssignableTo(typeof(TDocument)));
+        var classes = BsonClassMap.GetRegisteredClassMaps()
+            .Select(static map => map.ClassType)
+            .Where(static type => !type.IsAbstract && type.IsAssignableTo(typeof(TDocument)));
         if (classes.FirstOrDefault(static type => !AcceptsMarks(BsonClassMap.LookupClassMap(type))) is { } strict)
         {
             throw new InvalidOperationException(

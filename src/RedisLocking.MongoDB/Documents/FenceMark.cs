@@ -4,19 +4,23 @@ using MongoDB.Bson;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>The lease of one lock, as a document stores it. Each lock has its own mark, because the tokens of different locks cannot be compared.</summary>
+/// <summary>
+/// Represents the lease of one lock as it's stored in a document. Each lock has a separate mark, because the tokens of different locks aren't comparable.
+/// </summary>
 internal sealed class FenceMark(ILockLease lease)
 {
     public const string Field = "_fence";
 
     public ILockLease Lease => lease;
 
-    /// <summary>Has 128 bits of a digest of the lock's name, because the name may contain <c>.</c> and <c>$</c>, and what a user typed.</summary>
+    /// <summary>
+    /// Gets the field path of the mark. It uses 128 bits of the lock name's hash, because the name can contain <c>.</c>, <c>$</c> and user input.
+    /// </summary>
     public string Path { get; } = $"{Field}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Name.Value)), 0, 16)}";
 
     public BsonDocument Value => new() { { "token", lease.FencingToken.Value }, { "leaseId", lease.LeaseId } };
 
-    /// <summary>A filter for the documents that refuse this lease.</summary>
+    /// <summary>Gets a filter that matches the documents that reject this lease.</summary>
     public BsonDocument Refusing => new("$or", new BsonArray
     {
         new BsonDocument($"{Path}.token", new BsonDocument("$gt", lease.FencingToken.Value)),

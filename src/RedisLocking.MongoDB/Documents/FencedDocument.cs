@@ -3,7 +3,7 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>One document under one lease. Each write checks and sets the marks of the lease in the same command.</summary>
+/// <summary>Accesses one document under one lease. Each write checks and sets the lease's marks in the same command.</summary>
 internal sealed class FencedDocument<TDocument>
 {
     private static readonly FindOneAndUpdateOptions<TDocument> ReturnMarked = new() { ReturnDocument = ReturnDocument.After };
@@ -24,13 +24,17 @@ internal sealed class FencedDocument<TDocument>
         _collection = collection.WithWriteConcern(collection.Settings.WriteConcern.WithMajority());
         _lease = lease;
         _marks = [.. lease.Singles().Select(static single => new FenceMark(single))];
-        _rendering = new(collection.DocumentSerializer, collection.Settings.SerializerRegistry, translationOptions: collection.Database.Client.Settings.TranslationOptions);
+        _rendering = new(
+            collection.DocumentSerializer, collection.Settings.SerializerRegistry, translationOptions: collection.Database.Client.Settings.TranslationOptions);
 
-        // With another filter, a refused write would go to the next document that matches, or insert a second one.
+        // The filter must identify one document. Otherwise, a rejected write would apply to the next matching document, or insert a second one.
         var conditions = filter.Render(_rendering);
         _id = IdFilter.FindId(conditions) ?? throw new ArgumentException(
-            $"The filter of a fenced write under lock '{lease.Name}' must compare _id with one value, as in: order => order.Id == id. It may have further conditions.", nameof(filter));
-        _filter = new BsonDocument("$and", new BsonArray { conditions, new BsonDocument("$nor", new BsonArray(_marks.Select(static mark => mark.Refusing))) });
+            $"The filter of a fenced write under lock '{lease.Name}' must compare _id with one value, as in: order => order.Id == id. "
+            + "It can have additional conditions.",
+            nameof(filter));
+        var isNotRejected = new BsonDocument("$nor", new BsonArray(_marks.Select(static mark => mark.Refusing)));
+        _filter = new BsonDocument("$and", new BsonArray { conditions, isNotRejected });
     }
 
     public async Task<TDocument?> FindAsync(CancellationToken cancellationToken)
@@ -57,7 +61,8 @@ internal sealed class FencedDocument<TDocument>
             }
             catch (MongoWriteException taken) when (options is { IsUpsert: true } && taken.WriteError?.Category == ServerErrorCategory.DuplicateKey)
             {
-                // A refused upsert tries to insert the id again. So does one that another insert has overtaken, and its second attempt updates.
+                // A rejected upsert tries to insert the ID again. So does an upsert that loses a race with another insert, and its second attempt performs
+                // the update.
                 await ThrowIfRefusedAsync(options.Collation, cancellationToken).ConfigureAwait(false);
                 if (isRepeated)
                     throw;
@@ -65,14 +70,15 @@ internal sealed class FencedDocument<TDocument>
         }
     }
 
-    // Marks only rise, so a mark that has refused the write is still there.
+    // The token of a mark only increases, so a mark that has rejected the write still rejects the lease here.
     private async Task ThrowIfRefusedAsync(Collation? collation, CancellationToken cancellationToken)
     {
         var newest = _collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Local);
         foreach (var mark in _marks)
         {
             var refusing = mark.Refusing.Add("_id", new BsonDocument("$eq", _id));
-            if (await newest.CountDocumentsAsync(refusing, new CountOptions { Collation = collation, Limit = 1 }, cancellationToken).ConfigureAwait(false) > 0)
+            var options = new CountOptions { Collation = collation, Limit = 1 };
+            if (await newest.CountDocumentsAsync(refusing, options, cancellationToken).ConfigureAwait(false) > 0)
                 throw mark.Lease.Refusal($"the document in '{_collection.CollectionNamespace.CollectionName}'");
         }
     }
@@ -81,13 +87,15 @@ internal sealed class FencedDocument<TDocument>
     {
         if (update is BsonArray stages)
         {
-            var last = new BsonDocument("$set", new BsonDocument(_marks.Select(static mark => new BsonElement(mark.Path, new BsonDocument("$literal", mark.Value)))));
+            var literals = _marks.Select(static mark => new BsonElement(mark.Path, new BsonDocument("$literal", mark.Value)));
+            var last = new BsonDocument("$set", new BsonDocument(literals));
             return new PipelineUpdateDefinition<TDocument>(stages.Cast<BsonDocument>().Append(last).ToArray());
         }
 
         // Copied, because the driver renders a BsonDocument as itself, and the caller may use it again.
         var operators = update.DeepClone().AsBsonDocument;
         var marks = _marks.Select(static mark => new BsonElement(mark.Path, mark.Value));
-        return operators.Set("$set", operators.GetValue("$set", new BsonDocument()).AsBsonDocument.Merge(new BsonDocument(marks), overwriteExistingElements: true));
+        var fields = operators.GetValue("$set", new BsonDocument()).AsBsonDocument;
+        return operators.Set("$set", fields.Merge(new BsonDocument(marks), overwriteExistingElements: true));
     }
 }

@@ -5,31 +5,33 @@ using RedisLocking.Mongo;
 namespace RedisLocking;
 
 /// <summary>
-/// Lets one document refuse a holder that has lost its lock without noticing it. The document has the latest lease of each lock in its field
-/// <c>_fence</c>. This needs no transaction, so it also works on a standalone server.
+/// Provides extension methods that make a single document reject a holder that has lost its lock without detecting it. The document stores the most recent
+/// lease of each lock in its <c>_fence</c> field. No transaction is needed, so these methods also work on a standalone server.
 /// </summary>
 /// <remarks>
-/// The writes wait for a majority of a replica set. Replacing or deleting the document removes its fence. A <see cref="MongoFence"/> does not
-/// know these tokens, so all writers of a document must use the same kind of fence.
+/// Writes wait for a majority of the replica set. Replacing or deleting the document removes its fence. A <see cref="MongoFence"/> doesn't see these tokens,
+/// so all writers of a document must use the same kind of fence.
 /// </remarks>
 public static class FencedDocumentExtensions
 {
-    /// <summary>Updates the document, unless a later holder of the lock has read or updated it through these methods.</summary>
+    /// <summary>Updates the document, unless a newer lock holder has read or updated it through these methods.</summary>
     /// <typeparam name="TDocument">The type of the documents. A class needs <c>[BsonIgnoreExtraElements]</c>, or a member for <c>_fence</c>.</typeparam>
     /// <param name="collection">The collection.</param>
-    /// <param name="lease">The lease. If it is for several locks, all must pass.</param>
-    /// <param name="filter">Compares <c>_id</c> with one value. It may have further conditions.</param>
+    /// <param name="lease">The lease. If it covers multiple locks, all of them must pass the check.</param>
+    /// <param name="filter">A filter that compares <c>_id</c> with a single value. It can have additional conditions.</param>
     /// <param name="update">The update.</param>
     /// <param name="options">The driver's options, such as <see cref="UpdateOptions.IsUpsert"/>.</param>
-    /// <param name="cancellationToken">Cancels the call. The document may be updated afterwards.</param>
+    /// <param name="cancellationToken">Cancels the call. The document might still be updated.</param>
     /// <returns>
     /// The driver's result. <see cref="UpdateResult.MatchedCount"/> is 0 if no document matches the filter. <see cref="UpdateResult.ModifiedCount"/>
     /// also counts the write of the fence, so it is 1 for the first write of a lease even if the update changes nothing.
     /// </returns>
-    /// <exception cref="LockLostException">The lease is lost, or the document has a later lease (or another one with the same token). Nothing was written.</exception>
-    /// <exception cref="ArgumentException">The filter does not name one <c>_id</c>.</exception>
-    /// <exception cref="InvalidOperationException">The class of the documents could not be read with the field <c>_fence</c>.</exception>
-    /// <exception cref="MongoException">The database's own error.</exception>
+    /// <exception cref="LockLostException">
+    /// The lease is lost, or the document has a newer token or the same token from another lease. Nothing was written.
+    /// </exception>
+    /// <exception cref="ArgumentException">The filter doesn't specify a single <c>_id</c>.</exception>
+    /// <exception cref="InvalidOperationException">The document class can't be deserialized with the <c>_fence</c> field.</exception>
+    /// <exception cref="MongoException">The database reported an error.</exception>
     public static Task<UpdateResult> UpdateFencedAsync<TDocument>(
         this IMongoCollection<TDocument> collection, ILockLease lease, FilterDefinition<TDocument> filter, UpdateDefinition<TDocument> update,
         UpdateOptions? options = null, CancellationToken cancellationToken = default)
@@ -48,19 +50,19 @@ public static class FencedDocumentExtensions
     }
 
     /// <summary>
-    /// Reads the document and writes the lease into it, so that no earlier holder can update it afterwards. Use it for a read that decides about
-    /// an update. After a plain read, an earlier holder could still write before that update.
+    /// Reads the document and records the lease in it, so that no previous holder can update it afterward. Use this method for a read that determines an
+    /// update. After an ordinary read, a previous holder could still write before that update.
     /// </summary>
     /// <typeparam name="TDocument">The type of the documents. A class needs <c>[BsonIgnoreExtraElements]</c>, or a member for <c>_fence</c>.</typeparam>
     /// <param name="collection">The collection.</param>
-    /// <param name="lease">The lease. If it is for several locks, all must pass.</param>
-    /// <param name="filter">Compares <c>_id</c> with one value. It may have further conditions.</param>
+    /// <param name="lease">The lease. If it covers multiple locks, all of them must pass the check.</param>
+    /// <param name="filter">A filter that compares <c>_id</c> with a single value. It can have additional conditions.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The document, or null if none matches the filter. Nothing is fenced then, so an earlier holder may still insert or change it.</returns>
-    /// <exception cref="LockLostException">The lease is lost, or the document has a later lease (or another one with the same token).</exception>
-    /// <exception cref="ArgumentException">The filter does not name one <c>_id</c>.</exception>
-    /// <exception cref="InvalidOperationException">The class of the documents could not be read with the field <c>_fence</c>.</exception>
-    /// <exception cref="MongoException">The database's own error.</exception>
+    /// <returns>The document, or null if none matches the filter. In that case nothing is fenced, so a previous holder can still insert or change it.</returns>
+    /// <exception cref="LockLostException">The lease is lost, or the document has a newer token or the same token from another lease.</exception>
+    /// <exception cref="ArgumentException">The filter doesn't specify a single <c>_id</c>.</exception>
+    /// <exception cref="InvalidOperationException">The document class can't be deserialized with the <c>_fence</c> field.</exception>
+    /// <exception cref="MongoException">The database reported an error.</exception>
     public static Task<TDocument?> FindFencedAsync<TDocument>(
         this IMongoCollection<TDocument> collection, ILockLease lease, FilterDefinition<TDocument> filter, CancellationToken cancellationToken = default)
         where TDocument : class =>

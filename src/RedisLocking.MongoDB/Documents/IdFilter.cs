@@ -4,7 +4,7 @@ namespace RedisLocking.Mongo;
 
 internal static class IdFilter
 {
-    /// <summary>The value that the filter demands of <c>_id</c>. Null if it allows several.</summary>
+    /// <summary>Returns the single value that the filter requires for <c>_id</c>, or null if it allows multiple values.</summary>
     public static BsonValue? FindId(BsonDocument filter)
     {
         var id = filter.GetValue("_id", null) switch

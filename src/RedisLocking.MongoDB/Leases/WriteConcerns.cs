@@ -4,6 +4,9 @@ namespace RedisLocking.Mongo;
 
 internal static class WriteConcerns
 {
-    /// <summary>A token that a failover undoes would let an earlier holder write again. The application's timeout and journal setting stay.</summary>
+    /// <summary>
+    /// Requires a majority, because a token that a failover rolls back would let a previous holder write again. The application's timeout and journal
+    /// settings are preserved.
+    /// </summary>
     public static WriteConcern WithMajority(this WriteConcern concern) => concern.With(mode: "majority");
 }

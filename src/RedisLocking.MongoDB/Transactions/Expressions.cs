@@ -3,17 +3,17 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>Builds updates that the server evaluates, so that a comparison and its write are one step, on the server's clock.</summary>
+/// <summary>Builds updates that MongoDB evaluates, so that a comparison and its write are atomic and use the database server's clock.</summary>
 internal static class Expressions
 {
-    /// <summary>The field with the time from which a TTL index removes the document.</summary>
+    /// <summary>The field that contains the expiration time, after which a TTL index removes the document.</summary>
     public const string EndsAt = "endsAt";
 
     public static BsonDocument Id(LockName name) => new("_id", name.Value);
 
     public static BsonDocument Call(string name, params BsonValue[] arguments) => new(name, new BsonArray(arguments));
 
-    /// <summary>Text that stays text. In an expression, a leading <c>$</c> would name a field.</summary>
+    /// <summary>Returns a string literal. In an expression, a plain string with a leading <c>$</c> would refer to a field.</summary>
     public static BsonDocument Text(string text) => new("$literal", text);
 
     public static BsonDocument FromNow(TimeSpan time) => Call("$add", "$$NOW", (long)Math.Ceiling(time.TotalMilliseconds));

@@ -5,35 +5,40 @@ using RedisLocking.Mongo;
 namespace RedisLocking;
 
 /// <summary>
-/// Stores the answers of idempotent requests in MongoDB. An endpoint can write its answer in the transaction of its data. Then either both exist
-/// or neither, even if the process dies. Register it as <see cref="IAnswerStore"/>.
+/// Stores the responses of idempotent requests in MongoDB. An endpoint can store its response in the same transaction as its data, so that either both are
+/// committed or neither is, even if the process crashes. Register it as <see cref="IAnswerStore"/>.
 /// </summary>
 public sealed class MongoAnswerStore : IAnswerStore
 {
-    /// <summary>The collection used when none is named: <c>idempotent_answers</c>.</summary>
+    /// <summary>The default name of the collection: <c>idempotent_answers</c>.</summary>
     public const string DefaultCollection = "idempotent_answers";
 
     private readonly TokenCollection _records;
 
-    /// <summary>Creates a store. This sends nothing to the database.</summary>
+    /// <summary>Initializes a new instance of the <see cref="MongoAnswerStore"/> class, without accessing the database.</summary>
     /// <param name="database">The application's database.</param>
-    /// <param name="collection">The store also uses a collection of this name with the suffix <c>.transactions</c>.</param>
+    /// <param name="collection">The name of the collection. The store also uses a collection with this name and the suffix <c>.transactions</c>.</param>
     /// <exception cref="ArgumentException"><paramref name="collection"/> is not 1 to 100 letters, digits, underscores and hyphens.</exception>
     public MongoAnswerStore(IMongoDatabase database, string collection = DefaultCollection) => _records = new TokenCollection(database, collection);
 
-    /// <summary>Creates the collections with TTL indexes, which remove old answers. It may run at every start, also on several servers at the same time.</summary>
+    /// <summary>
+    /// Creates the collections with TTL indexes, which remove expired responses. It's safe to call at every startup, even from multiple application instances
+    /// concurrently.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="MongoException">The server refused, for example because its user may not create indexes.</exception>
+    /// <exception cref="MongoException">The database rejected the command, for example because the user can't create indexes.</exception>
     public Task EnsureCollectionsAsync(CancellationToken cancellationToken = default) => _records.EnsureAsync(cancellationToken);
 
-    /// <summary>Writes the answer in the transaction of the data. Commit it afterwards.</summary>
+    /// <summary>Stores the response in the same transaction as the request's data. Commit the transaction afterward.</summary>
     /// <param name="session">A session with an open transaction.</param>
-    /// <param name="answer">The answer.</param>
+    /// <param name="answer">The response to store.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="LockLostException">A later request with the same key has begun.</exception>
-    /// <exception cref="ArgumentException">The session has no open transaction, or is of another client than the database.</exception>
-    /// <exception cref="InvalidOperationException">The server has no transactions.</exception>
-    /// <exception cref="MongoException">The database's own error. <c>WithTransactionAsync</c> runs the transaction again if the error is transient.</exception>
+    /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
+    /// <exception cref="ArgumentException">The session has no open transaction, or belongs to a different client than the database.</exception>
+    /// <exception cref="InvalidOperationException">The MongoDB server doesn't support transactions.</exception>
+    /// <exception cref="MongoException">
+    /// The database reported an error. <c>WithTransactionAsync</c> retries the transaction if the error is transient.
+    /// </exception>
     /// <remarks>If this fails for any reason, the session commits nothing until its transaction is aborted.</remarks>
     public Task KeepAsync(IClientSessionHandle session, AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
@@ -41,8 +46,14 @@ public sealed class MongoAnswerStore : IAnswerStore
         ArgumentNullException.ThrowIfNull(answer);
         return SessionTransaction.RunOrDoomAsync(session, _records, answer.Name, async () =>
         {
-            if (ToRecord(await _records.WriteAsync(session, Keep(answer), cancellationToken).ConfigureAwait(false)).Token != answer.Token)
-                throw new LockLostException(answer.Name, $"The answer of '{answer.Name}' was refused: according to collection '{_records.Namespace.CollectionName}', a request with a later token than {answer.Token} has begun.");
+            var stored = await _records.WriteAsync(session, Keep(answer), cancellationToken).ConfigureAwait(false);
+            if (ToRecord(stored).Token != answer.Token)
+            {
+                throw new LockLostException(
+                    answer.Name,
+                    $"The response for '{answer.Name}' was rejected because collection '{_records.Namespace.CollectionName}' has a request with a newer "
+                    + $"token than {answer.Token}.");
+            }
         });
     }
 
@@ -50,33 +61,43 @@ public sealed class MongoAnswerStore : IAnswerStore
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        return OrUnavailableAsync(answer.Name, async () => ToRecord(await _records.WriteAsync(Keep(answer), cancellationToken).ConfigureAwait(false)).Token == answer.Token);
+        return OrUnavailableAsync(
+            answer.Name, async () => ToRecord(await _records.WriteAsync(Keep(answer), cancellationToken).ConfigureAwait(false)).Token == answer.Token);
     }
 
     /// <inheritdoc/>
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return OrUnavailableAsync(name, async () => await _records.FindAsync(name, cancellationToken).ConfigureAwait(false) is { } found ? ToRecord(found) : null);
+        return OrUnavailableAsync(
+            name, async () => await _records.FindAsync(name, cancellationToken).ConfigureAwait(false) is { } found ? ToRecord(found) : null);
     }
 
     /// <inheritdoc/>
-    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    public ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
         var hasEnded = Expressions.Call("$lte", $"${Expressions.EndsAt}", "$$NOW");
-        var isRepeated = Expressions.Call("$and", Expressions.Call("$not", "$answer"), Expressions.Call("$eq", "$request", request.ToArray()), HasNoLaterToken(token));
+        var isRepeated = Expressions.Call(
+            "$and", Expressions.Call("$not", "$answer"), Expressions.Call("$eq", "$request", request.ToArray()), HasNoLaterToken(token));
         var begin = new TokenWrite(name, token, Expressions.Call("$or", hasEnded, isRepeated), new BsonDocument("request", request.ToArray()), keepFor);
         return OrUnavailableAsync(name, async () => ToRecord(await _records.WriteAsync(begin, cancellationToken).ConfigureAwait(false)));
     }
 
     private static TokenWrite Keep(AnswerToKeep answer) => new(
-        answer.Name, answer.Token, HasNoLaterToken(answer.Token), new BsonDocument { { "request", answer.Request.ToArray() }, { "answer", answer.Answer.ToArray() } }, answer.KeepFor);
+        answer.Name,
+        answer.Token,
+        HasNoLaterToken(answer.Token),
+        new BsonDocument { { "request", answer.Request.ToArray() }, { "answer", answer.Answer.ToArray() } },
+        answer.KeepFor);
 
     private static BsonDocument HasNoLaterToken(FencingToken token) => Expressions.Call("$lte", "$token", token.Value);
 
     private static AnswerRecord ToRecord(BsonDocument record) => new(
-        new FencingToken(record["token"].AsInt64), record["request"].AsByteArray, record.TryGetValue("answer", out var answer) ? answer.AsByteArray : default(ReadOnlyMemory<byte>?));
+        new FencingToken(record["token"].AsInt64),
+        record["request"].AsByteArray,
+        record.TryGetValue("answer", out var answer) ? answer.AsByteArray : default(ReadOnlyMemory<byte>?));
 
     private static async ValueTask<T> OrUnavailableAsync<T>(LockName name, Func<Task<T>> ask)
     {
@@ -86,7 +107,7 @@ public sealed class MongoAnswerStore : IAnswerStore
         }
         catch (Exception failure) when (failure is MongoException or TimeoutException)
         {
-            throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {failure.Message}", failure);
+            throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {failure.Message}", failure);
         }
     }
 }

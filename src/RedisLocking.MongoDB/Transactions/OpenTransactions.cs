@@ -4,13 +4,13 @@ using MongoDB.Driver;
 namespace RedisLocking.Mongo;
 
 /// <summary>
-/// Lists the transactions that may hold the document of a lock, so that a later holder can abort them. MongoDB keeps the transaction of a paused
-/// or dead process open for a minute, and does not tell a blocked writer which transaction blocks it.
+/// Lists the transactions that might have locked the document of a lock, so that a newer holder can abort them. MongoDB leaves the transaction of a paused or
+/// crashed process open for a minute, and doesn't report which transaction blocks a writer.
 /// </summary>
-/// <remarks>The list only shortens a wait. No guarantee depends on it, and an entry of a transaction that has ended is harmless.</remarks>
+/// <remarks>The list only shortens waits. No guarantee depends on it, and an entry for a transaction that has ended is harmless.</remarks>
 internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection)
 {
-    // One entry for each session. More are needed only if one lease guards more transactions at the same time.
+    // There is one entry for each session. More would be needed only if one lease guarded more concurrent transactions than this.
     private const int MaxEntries = 16;
 
     // Far longer than a transaction may last, which is 60 s by default.
@@ -18,14 +18,18 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
 
     private static readonly UpdateOptions Upsert = new() { IsUpsert = true };
 
-    // A failover aborts all open transactions, so the list need not survive one.
+    // A failover aborts all open transactions, so the list doesn't need to survive one.
     public IMongoCollection<BsonDocument> Collection { get; } = collection.WithWriteConcern(WriteConcern.W1).WithReadConcern(ReadConcern.Local);
 
-    /// <summary>Call it before the transaction writes. It writes outside the transaction, because others must see the entry.</summary>
+    /// <summary>
+    /// Adds the session's transaction to the list. Call this before the transaction writes. The entry is written outside of the transaction, so that other
+    /// processes can see it.
+    /// </summary>
     public Task AddAsync(IClientSessionHandle session, LockName name, FencingToken token, CancellationToken cancellationToken)
     {
         var id = session.ServerSession.Id;
-        var entry = new BsonDocument { { "token", token.Value }, { "session", id }, { "number", session.WrappedCoreSession.CurrentTransaction.TransactionNumber } };
+        var number = session.WrappedCoreSession.CurrentTransaction.TransactionNumber;
+        var entry = new BsonDocument { { "token", token.Value }, { "session", id }, { "number", number } };
         var others = new BsonDocument("$filter", new BsonDocument
         {
             { "input", Expressions.Call("$ifNull", "$entries", new BsonArray()) },
@@ -42,7 +46,7 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
     /// <summary>Aborts the listed transactions that have a smaller token. Their holders have lost the lock.</summary>
     public async Task AbortEarlierAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
     {
-        // Most of them have ended, which the server answers with an error. An outage is reported by the write that waits.
+        // Most of these transactions have already ended, which MongoDB reports as an error. If the database is unavailable, the waiting write reports that.
         await AbortEarlierCoreAsync(name, token, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
@@ -56,8 +60,8 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
         await Task.WhenAll(earlier.Select(entry => AbortAsync(entry, cancellationToken))).ConfigureAwait(false);
     }
 
-    // killSessions would also hit a later transaction, because drivers reuse sessions. This command names one transaction, and needs no privilege.
-    // The server aborts the transaction only if it belongs to the same database user.
+    // killSessions could also abort a later transaction, because drivers reuse sessions. This command identifies a single transaction and needs no privilege.
+    // MongoDB aborts the transaction only if it belongs to the same database user.
     private Task<BsonDocument> AbortAsync(BsonValue entry, CancellationToken cancellationToken)
     {
         var abort = new BsonDocument { { "abortTransaction", 1 }, { "lsid", entry["session"] }, { "txnNumber", entry["number"] }, { "autocommit", false } };

@@ -7,24 +7,32 @@ namespace RedisLocking.Mongo;
 /// <summary>Runs a step in the transaction of a session, and makes sure that the transaction commits nothing if the step fails.</summary>
 internal static class SessionTransaction
 {
-    // Bounds the delay of an exception if the server does not answer. The transaction is doomed without an answer too.
+    // Limits how long the original exception is delayed if MongoDB doesn't respond. The transaction is doomed even without a response.
     private static readonly TimeSpan DoomTimeout = TimeSpan.FromSeconds(10);
 
-    // A server accepts no transaction with this read concern.
+    // MongoDB rejects every transaction with this read concern.
     private static readonly TransactionOptions Unacceptable = new(ReadConcern.Linearizable, writeConcern: WriteConcern.W1);
 
     /// <exception cref="ArgumentException">The session has no transaction, or belongs to another client than the database.</exception>
-    /// <exception cref="InvalidOperationException">The server has no transactions.</exception>
+    /// <exception cref="InvalidOperationException">The MongoDB server doesn't support transactions.</exception>
     public static async Task RunOrDoomAsync(IClientSessionHandle session, TokenCollection collection, LockName name, Func<Task> step)
     {
         if (!session.IsInTransaction)
-            throw new ArgumentException($"The session for '{name}' has no open transaction. Make this call inside session.WithTransactionAsync.", nameof(session));
+        {
+            throw new ArgumentException(
+                $"The session for '{name}' has no open transaction. Make this call inside session.WithTransactionAsync.", nameof(session));
+        }
 
         try
         {
-            // The driver does not check this. On another cluster, the step would be in another transaction than the data.
+            // The driver doesn't check this. On another cluster, the step wouldn't be in the same transaction as the data.
             if (!session.Client.Cluster.ClusterId.Equals(collection.Database.Client.Cluster.ClusterId))
-                throw new ArgumentException($"The session for '{name}' is of another MongoClient than '{collection.Namespace}'. Start it with the client of that database.", nameof(session));
+            {
+                throw new ArgumentException(
+                    $"The session for '{name}' belongs to another MongoClient than '{collection.Namespace}'. Start it with the client of that database.",
+                    nameof(session));
+            }
+
             await step().ConfigureAwait(false);
         }
         catch (MongoException failure) when (IsStandalone(session.Client))
@@ -38,7 +46,7 @@ internal static class SessionTransaction
         }
     }
 
-    /// <summary>Whether the client has found a server that is neither in a replica set nor a router. It refuses every command of a transaction.</summary>
+    /// <summary>Returns whether the client is connected to a standalone server, which rejects every command in a transaction.</summary>
     public static bool IsStandalone(IMongoClient client) => client.Cluster.Description.Servers.Any(static server => server.Type == ServerType.Standalone);
 
     public static InvalidOperationException NoTransactions(Exception? failure = null) => new(
@@ -47,8 +55,8 @@ internal static class SessionTransaction
         failure);
 
     /// <summary>
-    /// An abort alone is not enough, because the driver then runs the session's commands outside a transaction, where each one commits.
-    /// So the session gets a new transaction that cannot work.
+    /// Prevents the session from committing anything. An abort alone isn't enough, because the driver would then autocommit each of the session's commands.
+    /// The session therefore gets a new transaction that can't succeed.
     /// </summary>
     private static async Task DoomAsync(IClientSessionHandle session, CollectionNamespace collection)
     {
@@ -56,8 +64,8 @@ internal static class SessionTransaction
         await session.AbortTransactionAsync(timeout.Token).ConfigureAwait(false);
         session.StartTransaction(Unacceptable);
 
-        // The driver reports the commit of an unused transaction as a success, so an invalid query uses it. The query has a higher number, so that
-        // the server answers later commands with TransactionTooOld. WithTransactionAsync would retry NoSuchTransaction for two minutes.
+        // The driver reports the commit of an unused transaction as successful, so an invalid query is sent in it. That query has a higher transaction
+        // number, so that MongoDB fails later commands with TransactionTooOld. WithTransactionAsync would retry NoSuchTransaction for two minutes.
         var query = new BsonDocument
         {
             { "find", collection.CollectionName },
@@ -65,7 +73,8 @@ internal static class SessionTransaction
             { "readConcern", ReadConcern.Local.ToBsonDocument() },
             { "txnNumber", session.WrappedCoreSession.AdvanceTransactionNumber() },
         };
-        Task refused = session.Client.GetDatabase(collection.DatabaseNamespace.DatabaseName).RunCommandAsync<BsonDocument>(session, query, ReadPreference.Primary, timeout.Token);
+        var database = session.Client.GetDatabase(collection.DatabaseNamespace.DatabaseName);
+        Task refused = database.RunCommandAsync<BsonDocument>(session, query, ReadPreference.Primary, timeout.Token);
         await refused.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

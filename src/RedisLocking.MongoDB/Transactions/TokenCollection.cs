@@ -3,13 +3,16 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>A collection with one document for each lock name, which only a later token replaces. Fences and answers are stored this way.</summary>
+/// <summary>
+/// Represents a collection with one document for each lock name, which is replaced conditionally on its fencing token. Fences and stored responses both use
+/// it.
+/// </summary>
 internal sealed class TokenCollection
 {
     private const int WriteConflict = 112;
     private const int MaxNameLength = 100;
 
-    // Most writes end sooner. One that does not is probably waiting for a transaction.
+    // Most writes complete sooner. A write that takes longer is probably waiting for a transaction.
     private static readonly TimeSpan BlockedAfter = TimeSpan.FromMilliseconds(500);
 
     private static readonly FindOneAndUpdateOptions<BsonDocument> Upsert = new() { IsUpsert = true, ReturnDocument = ReturnDocument.After };
@@ -17,16 +20,22 @@ internal sealed class TokenCollection
     private readonly IMongoCollection<BsonDocument> _documents;
     private readonly OpenTransactions _open;
 
-    /// <exception cref="ArgumentException"><paramref name="collection"/> is no valid name.</exception>
+    /// <exception cref="ArgumentException"><paramref name="collection"/> isn't a valid name.</exception>
     public TokenCollection(IMongoDatabase database, string collection)
     {
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(collection);
         if (collection.Length is 0 or > MaxNameLength || !collection.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-'))
-            throw new ArgumentException($"The name of the collection must be 1 to {MaxNameLength} letters (a to z), digits, underscores and hyphens.", nameof(collection));
+        {
+            throw new ArgumentException(
+                $"The name of the collection must be 1 to {MaxNameLength} letters (a to z), digits, underscores and hyphens.", nameof(collection));
+        }
 
-        // A failover can undo what a majority does not have, whatever the application's client is set to.
-        Database = database.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Majority).WithWriteConcern(database.Settings.WriteConcern.WithMajority());
+        // Override the client's settings, because a failover can roll back any write that a majority hasn't acknowledged.
+        Database = database
+            .WithReadPreference(ReadPreference.Primary)
+            .WithReadConcern(ReadConcern.Majority)
+            .WithWriteConcern(database.Settings.WriteConcern.WithMajority());
         _documents = Database.GetCollection<BsonDocument>(collection);
         _open = new OpenTransactions(Database.GetCollection<BsonDocument>($"{collection}.transactions"));
     }
@@ -42,38 +51,42 @@ internal sealed class TokenCollection
         await _open.Collection.Indexes.CreateOneAsync(index, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Returns null if there is no document, or if it has ended. The TTL index removes it up to a minute later.</summary>
+    /// <summary>Returns the document, or null if it doesn't exist or has expired. The TTL index removes an expired document up to a minute later.</summary>
     public async Task<BsonDocument?> FindAsync(LockName name, CancellationToken cancellationToken)
     {
         var filter = Expressions.Id(name).Add("$expr", Expressions.Call("$gt", $"${Expressions.EndsAt}", "$$NOW"));
         return await _documents.Find(filter).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Writes outside a transaction, and returns the document as it is then. The server lets it wait for a transaction that holds the document.</summary>
+    /// <summary>
+    /// Writes outside of a transaction, and returns the resulting document. MongoDB makes the write wait for any transaction that has locked the document.
+    /// </summary>
     public async Task<BsonDocument> WriteAsync(TokenWrite write, CancellationToken cancellationToken)
     {
         var written = _documents.FindOneAndUpdateAsync(Expressions.Id(write.Name), write.ToUpdate(), Upsert, cancellationToken);
         while (true)
         {
-            await ((Task)written).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)written).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (written.IsCompleted)
                 return await written.ConfigureAwait(false);
             await _open.AbortEarlierAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Writes in the session's transaction, and returns the document as it is then.</summary>
-    /// <exception cref="MongoCommandException">Another transaction holds the document, or has changed it. The error is labelled as transient.</exception>
+    /// <summary>Writes in the session's transaction, and returns the resulting document.</summary>
+    /// <exception cref="MongoCommandException">Another transaction has locked or changed the document. The error is labeled as transient.</exception>
     public async Task<BsonDocument> WriteAsync(IClientSessionHandle session, TokenWrite write, CancellationToken cancellationToken)
     {
         await _open.AddAsync(session, write.Name, write.Token, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await _documents.FindOneAndUpdateAsync(session, Expressions.Id(write.Name), write.ToUpdate(), Upsert, cancellationToken).ConfigureAwait(false);
+            return await _documents.FindOneAndUpdateAsync(session, Expressions.Id(write.Name), write.ToUpdate(), Upsert, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (MongoCommandException conflict) when (conflict.Code == WriteConflict)
         {
-            // The conflict has ended this transaction. Its next attempt finds the document free.
+            // The conflict has aborted this transaction. Abort the older ones too, so that its retry finds the document unlocked.
             await _open.AbortEarlierAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
             throw;
         }

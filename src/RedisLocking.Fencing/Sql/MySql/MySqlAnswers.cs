@@ -1,6 +1,9 @@
 namespace RedisLocking.Sql;
 
-/// <summary>The statements of a <see cref="SqlAnswerStore"/> on MySQL and MariaDB. The INSERT provides the row, and the UPDATE compares and writes it.</summary>
+/// <summary>
+/// Defines the statements of a <see cref="SqlAnswerStore"/> on MySQL and MariaDB. The INSERT ensures that the row exists, and the UPDATE compares and writes
+/// it.
+/// </summary>
 internal static class MySqlAnswers
 {
     public const string Begin =
@@ -11,7 +14,7 @@ internal static class MySqlAnswers
         SELECT token FROM {table} WHERE name = @name AND token = @token AND request = @request AND answer IS NULL
         """;
 
-    // The INSERT prolongs the record, because outside of a transaction a record that has ended could be removed before the UPDATE.
+    // The INSERT extends the record's expiration, because outside of a transaction, an expired record could be removed before the UPDATE.
     public const string Keep =
         $$"""
         {{Insert}} ON DUPLICATE KEY UPDATE ends_at = IF(token <= @token AND answer IS NULL, {{EndsAt}}, ends_at);

@@ -5,8 +5,8 @@ using System.Text;
 namespace RedisLocking.Sql;
 
 /// <summary>
-/// MySQL 8 and MariaDB 10.6 and later. No statement uses a user variable or the number of rows that an UPDATE has changed, because both depend
-/// on the connection string.
+/// Provides the SQL for MySQL 8 and MariaDB 10.6 and later. No statement relies on user variables or on the affected row count of an UPDATE, because both
+/// depend on the connection string.
 /// </summary>
 internal sealed class MySqlDatabase : SqlDatabase
 {
@@ -14,7 +14,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     private const int RecordChanged = 1020, UnknownColumn = 1054, UnknownTable = 1146, Deadlock = 1213, UnknownSavepoint = 1305;
 
-    // Locks the row, and changes nothing in one that exists. A locking read of a missing row would lock the gap, and so block other locks.
+    // Locks the row without changing an existing one. A locking read of a missing row would acquire a gap lock, and so block other lock names.
     private const string LockRow =
         """
         INSERT INTO {table} (resource, token, lease_id, guarded_at) VALUES (@resource, @token, @lease_id, UTC_TIMESTAMP(6))
@@ -27,8 +27,8 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string Name => nameof(SqlFenceDialect.MySql);
 
-    // Under REPEATABLE READ, the first plain read takes the snapshot for all later ones. The subquery is a plain read, and FOR UPDATE reads the
-    // newest row. If they differ, the snapshot lacks a commit under this lock. Every guard raises guarded_at, so that each commit shows.
+    // At REPEATABLE READ, the first non-locking read creates the snapshot for all later ones. The subquery reads from that snapshot, and FOR UPDATE reads the
+    // newest row. If they differ, the snapshot is missing a commit under this lock. Every guard increases guarded_at, so that its commit can be detected.
     public override string Guard =>
         $$"""
         {{LockRow}};
@@ -42,7 +42,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string TouchRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {IsClaimed};\n{ShareRow}";
 
-    // No error makes a whole transaction fail, and after a rollback each statement would be committed.
+    // No error aborts a whole transaction, and after a plain rollback, each later statement would autocommit.
     public override string Doom => "ROLLBACK; START TRANSACTION READ ONLY";
 
     public override AnswerStatements Answers { get; } = new(MySqlAnswers.Begin, MySqlAnswers.Keep);
@@ -51,7 +51,8 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string Later => LaterTime;
 
-    // The statements also succeed on MyISAM, without a key, and on a column that folds or cuts names. But they would lock nothing, or the wrong row.
+    // The statements would also succeed on MyISAM, without a primary key, or on a column that ignores case or truncates names. However, they would lock
+    // nothing or the wrong row.
     public override string TableCheck =>
         """
         SELECT 1 FROM information_schema.tables
@@ -62,23 +63,23 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override bool IsOtherTable(DbException failure) => Number(failure) is UnknownTable or UnknownColumn;
 
-    // If two statements wait for an insert that is then rolled back, each holds the gap that the other needs.
+    // If two statements wait for an insert that is then rolled back, each holds a gap lock that the other needs.
     public override bool IsConflict(DbException failure) => Number(failure) is Deadlock or RecordChanged;
 
     public override bool IsOutsideOfTransaction(DbException failure) => Number(failure) is UnknownSavepoint;
 
-    // Bytes, because text would depend on the character set of the connection.
+    // The key is binary, because a string would depend on the character set of the connection.
     public override object Key(string name) => Encoding.UTF8.GetBytes(name);
 
-    // The server may run with autocommit=0.
+    // The database server might be configured with autocommit=0.
     public override string Alone(string statements) => $"{statements};\nCOMMIT";
 
-    // A transaction of MySql.Data looks open after its end. No driver notices that a deadlock or DDL has ended one.
+    // A MySql.Data transaction still appears open after it has ended, and no driver detects that a deadlock or DDL has ended one.
     public override string InTransaction(string statements) => $"SAVEPOINT redis_locking; RELEASE SAVEPOINT redis_locking;\n{statements}";
 
     public override async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
     {
-        // The first guard takes the snapshot, so all rows are locked before it.
+        // The first guard creates the snapshot, so all rows must be locked before it.
         foreach (var claim in claims.Length > 1 ? claims : [])
             await RunAsync(LockRow, claim).ConfigureAwait(false);
 
@@ -100,7 +101,7 @@ internal sealed class MySqlDatabase : SqlDatabase
             }
             catch (DbException failure) when (Number(failure) is RecordChanged)
             {
-                // MariaDB compares with the snapshot itself if innodb_snapshot_isolation is on, but its drivers do not call that transient.
+                // With innodb_snapshot_isolation, MariaDB detects the old snapshot itself, but its drivers don't classify that error as transient.
                 throw new OldSnapshotException(claim.Name, failure);
             }
         }
@@ -108,7 +109,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override Task DoomAsync(LocalTransaction transaction) => transaction.ExecuteAsync(Doom, [], CancellationToken.None);
 
-    // MySQL has no limit for a transaction, only this one for the connection. GREATEST lets several limits be removed in any order.
+    // MySQL has no idle limit for a transaction, only for the connection. GREATEST allows multiple limits to be removed in any order.
     public override async Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
     {
         var before = await session.FindAsync(
@@ -118,7 +119,8 @@ internal sealed class MySqlDatabase : SqlDatabase
         return string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = GREATEST(@@session.wait_timeout, CAST({before![0]} AS UNSIGNED))");
     }
 
-    // DELETE has no SKIP LOCKED, so it gets the keys from a SELECT and reads no other row. READ COMMITTED locks no gaps, and lasts for one statement.
+    // DELETE doesn't support SKIP LOCKED, so it gets its keys from a SELECT and reads no other rows. READ COMMITTED avoids gap locks, and applies only to the
+    // next statement.
     public override string DeleteUnlocked(string key, string condition) =>
         $$"""
         SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
@@ -126,6 +128,6 @@ internal sealed class MySqlDatabase : SqlDatabase
         STRAIGHT_JOIN {table} FORCE INDEX (PRIMARY) ON {{key}} = old_key
         """;
 
-    // Both drivers put the number here.
+    // Both drivers store the error number under this key.
     private static int? Number(DbException failure) => failure.Data["Server Error Code"] as int?;
 }

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RedisLocking.Sql;
 
-/// <summary>The serialization failure that PostgreSQL reports itself and MySQL does not.</summary>
+/// <summary>Represents the serialization failure that PostgreSQL reports natively, but MySQL doesn't.</summary>
 [SuppressMessage("Design", "CA1032", Justification = "Only the guard creates it. Callers catch DbException.")]
 internal sealed class OldSnapshotException(LockName name, DbException? cause = null) : DbException(
     $"The snapshot of this transaction is older than a commit under lock '{name}', so its reads would miss that commit. "

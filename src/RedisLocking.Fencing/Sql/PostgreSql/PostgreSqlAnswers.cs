@@ -1,9 +1,9 @@
 namespace RedisLocking.Sql;
 
-/// <summary>The statements of a <see cref="SqlAnswerStore"/> on PostgreSQL 10 and later.</summary>
+/// <summary>Defines the statements of a <see cref="SqlAnswerStore"/> on PostgreSQL 10 and later.</summary>
 internal static class PostgreSqlAnswers
 {
-    // As in the guard: ON CONFLICT DO UPDATE locks the row, and reads it again after a wait for that lock.
+    // As in the guard, ON CONFLICT DO UPDATE locks the row, and reads it again after waiting for that lock.
     public const string Begin =
         $$"""
         INSERT INTO {table} AS record (name, token, request, ends_at)

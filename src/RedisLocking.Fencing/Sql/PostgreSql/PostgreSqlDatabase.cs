@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RedisLocking.Sql;
 
-/// <summary>PostgreSQL 10 and later, and databases that are compatible with it.</summary>
+/// <summary>Provides the SQL for PostgreSQL 10 and later, and for compatible databases.</summary>
 internal sealed class PostgreSqlDatabase : SqlDatabase
 {
     public const string LaterTime = "now() + @milliseconds * interval '1 millisecond'";
@@ -14,8 +14,8 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string Name => nameof(SqlFenceDialect.PostgreSql);
 
-    // ON CONFLICT DO UPDATE locks the row even if WHERE refuses it, and reads the row again after it has waited. Transactions of one lock
-    // therefore run one after the other from here on.
+    // ON CONFLICT DO UPDATE locks the row even if the WHERE clause is false, and reads the row again after waiting. From this statement on, the transactions
+    // of one lock therefore run sequentially.
     public override string Guard =>
         """
         INSERT INTO {table} AS fence (resource, token, lease_id)
@@ -33,7 +33,8 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override string TouchRow =>
         $"UPDATE {{table}} SET guarded_at = now() WHERE {IsClaimed} AND current_setting('transaction_isolation') <> 'serializable';\n{ShareRow}";
 
-    // A compatible database may list no sessions at all. Without the second statement, a transaction would get the same list each time.
+    // A compatible database might not list any sessions, in which case this returns no row. The second statement clears the statistics snapshot, which would
+    // otherwise be cached for the whole transaction.
     public override string DescribeSession =>
         """
         SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = @session),
@@ -42,9 +43,9 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         SELECT pg_stat_clear_snapshot() IS NULL
         """;
 
-    // A failed transaction accepts no more statements, and its commit is a rollback. But ROLLBACK TO SAVEPOINT would make it usable again. The
-    // transaction that fails is therefore a new one, without savepoints. The driver treats both as one, because it gets the state only after
-    // the last statement.
+    // A failed transaction accepts no more statements, and its commit becomes a rollback. However, ROLLBACK TO SAVEPOINT would make it usable again, so the
+    // error is raised in a new transaction that has no savepoints. The driver treats both transactions as one, because it receives the transaction state only
+    // after the last statement.
     public override string Doom =>
         """
         ROLLBACK;
@@ -76,12 +77,12 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override async Task DoomAsync(LocalTransaction transaction)
     {
-        // An error without a SQL state comes from the driver, so the server has not received the statements.
+        // An error without a SQLSTATE comes from the driver, so the database hasn't received the statements.
         if (await transaction.FailAsync(Doom).ConfigureAwait(false) is not { SqlState: not null })
             await transaction.Connection.CloseAsync().ConfigureAwait(false);
     }
 
-    // The setting is local, so it ends with the transaction.
+    // The setting is transaction-local, so it doesn't need to be removed.
     public override Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
     {
         var time = string.Create(CultureInfo.InvariantCulture, $"'{Math.Ceiling(limit.TotalMilliseconds)}ms'");

@@ -1,11 +1,13 @@
 namespace RedisLocking.Sql;
 
-/// <summary>The statements of a <see cref="SqlAnswerStore"/> on SQL Server. They have the form of the guard: lock the key, update or insert, look.</summary>
+/// <summary>
+/// Defines the statements of a <see cref="SqlAnswerStore"/> on SQL Server. Like the guard, they lock the key, update or insert the row, and read the result.
+/// </summary>
 internal static class SqlServerAnswers
 {
     private const string EndsAt = SqlServerDatabase.LaterTime;
 
-    // A comparison of varbinary ignores zeros at the end.
+    // A varbinary comparison ignores trailing zeros.
     private const string IsSameRequest = "request = @request AND DATALENGTH(request) = DATALENGTH(@request)";
 
     public static string Begin { get; } =

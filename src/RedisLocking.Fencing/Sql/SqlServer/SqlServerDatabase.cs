@@ -5,24 +5,26 @@ using System.Text;
 
 namespace RedisLocking.Sql;
 
-/// <summary>SQL Server 2016 and later, and Azure SQL.</summary>
+/// <summary>Provides the SQL for SQL Server 2016 and later, and for Azure SQL.</summary>
 internal sealed class SqlServerDatabase : SqlDatabase
 {
     // DATEADD takes an int, which holds only 24 days of milliseconds.
-    public const string LaterTime = "DATEADD(millisecond, CAST(@milliseconds % 1000 AS int), DATEADD(second, CAST(@milliseconds / 1000 AS int), SYSUTCDATETIME()))";
+    public const string LaterTime =
+        "DATEADD(millisecond, CAST(@milliseconds % 1000 AS int), DATEADD(second, CAST(@milliseconds / 1000 AS int), SYSUTCDATETIME()))";
 
     private const string UnknownColumn = "207", UnknownTable = "208", Deadlock = "1205", Thrown = "50000";
 
-    // sp_getapplock reports a deadlock by returning -3. THROW cannot raise 1205, so the text tells this error from others with its number.
+    // sp_getapplock reports a deadlock by returning -3. THROW can't raise error 1205, so this message distinguishes the deadlock from other errors with the
+    // same number.
     private const string KeyDeadlock = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
 
-    // The largest nvarchar(n) and varbinary(n), and the size that stands for "max".
+    // The maximum lengths of nvarchar(n) and varbinary(n), and the parameter size that represents "max".
     private const int LongestString = 4000, LongestBinary = 8000, Max = -1;
 
     // A clustered key has at most 900 bytes.
     private const int LongestKey = 450;
 
-    // SqlClient rolls back a transaction that the garbage collector has taken.
+    // Keeps the blocking transactions of DoomAsync alive, because SqlClient rolls back a transaction that is garbage collected.
     private static readonly ConditionalWeakTable<DbConnection, DbTransaction> Blockers = [];
 
     public override string Name => nameof(SqlFenceDialect.SqlServer);
@@ -53,8 +55,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
     public override string Later => LaterTime;
 
     /// <summary>
-    /// Locks a key until the transaction ends, whether its row exists or not. HOLDLOCK would lock the range up to the next key, and so make
-    /// transactions of other locks wait.
+    /// Returns SQL that locks a key until the transaction ends, whether or not its row exists. HOLDLOCK would lock the range up to the next key, and so block
+    /// the transactions of other locks.
     /// </summary>
     public static string LockKey(string parameter) =>
         $$"""
@@ -69,7 +71,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
     public override bool IsConflict(DbException failure) =>
         Number(failure) is Deadlock || (Number(failure) is Thrown && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
 
-    // Without a size, SqlClient declares the length of the value, and the server compiles a plan for each length. A size that is too small cuts the value.
+    // Without a size, SqlClient declares the length of the value, and SQL Server compiles a plan for each length. A size that is too small truncates the
+    // value.
     public override int? ParameterSize(object value) => value switch
     {
         string text => text.Length <= LongestString ? LongestString : Max,
@@ -77,7 +80,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
         _ => null,
     };
 
-    // Every collation ignores blanks at the end. An escaped name has no single backslash before '#' or at its end, so these keys are no other name's.
+    // Every collation ignores trailing spaces. An escaped name never has a single backslash before '#' or at its end, so these keys can't collide with the
+    // key of another name.
     public override object Key(string name)
     {
         if (name.Length < LongestKey)
@@ -88,14 +92,14 @@ internal sealed class SqlServerDatabase : SqlDatabase
         return $"{(char.IsHighSurrogate(start[^1]) ? start[..^1] : start).TrimEnd('\\')}\\#{digest}";
     }
 
-    // A command with parameters runs as a procedure, so these settings end with it. A pooled connection keeps the isolation level of its last user.
-    // The error of a missing table comes before the transaction, because XACT_ABORT does not roll back after it.
+    // A parameterized command runs as a procedure, so these settings apply only to it. The isolation level is set because a pooled connection retains its
+    // previous user's. A missing table must fail before the transaction begins, because XACT_ABORT doesn't roll back after that error.
     public override string Alone(string statements) =>
         "IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
-    // No failed transaction outlasts its batch, and SqlClient commits each command of a transaction that has ended. But while the connection has
-    // another transaction, SqlClient refuses these commands. Closing the connection ends that one.
+    // A failed transaction doesn't outlast its batch, and SqlClient autocommits the commands of a transaction that has ended. However, it rejects those
+    // commands while the connection has another transaction, which lasts until the connection is closed.
     public override async Task DoomAsync(LocalTransaction transaction)
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
@@ -105,9 +109,10 @@ internal sealed class SqlServerDatabase : SqlDatabase
     public override string SelectBatch(string key, string condition) =>
         $"SELECT TOP ({BatchSize}) {key} FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition} ORDER BY {key}";
 
-    // The count of the DELETE is not reported if the server runs with NOCOUNT.
-    public override string DeleteUnlocked(string key, string condition) => $"SET NOCOUNT OFF; DELETE FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition}";
+    // The DELETE doesn't report its row count if SQL Server is configured with NOCOUNT.
+    public override string DeleteUnlocked(string key, string condition) =>
+        $"SET NOCOUNT OFF; DELETE FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition}";
 
-    // SqlClient puts the number here.
+    // SqlClient stores the error number under this key.
     private static string? Number(DbException failure) => failure.Data["HelpLink.EvtID"] as string;
 }

@@ -2,13 +2,13 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>SQLite 3.35 and later. Its first write locks the whole database until the transaction ends.</summary>
+/// <summary>Provides the SQL for SQLite 3.35 and later, where the first write locks the whole database until the transaction ends.</summary>
 internal sealed class SqliteDatabase : SqlDatabase
 {
     private const string NowTime = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
     private const string LaterTime = "strftime('%Y-%m-%d %H:%M:%f', 'now', (@milliseconds / 1000.0) || ' seconds')";
 
-    // All of these errors have one code. The messages are never translated.
+    // These errors share one error code, so they are identified by their messages, which are never localized.
     private static readonly string[] OtherTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
 
     public override string Name => nameof(SqlFenceDialect.Sqlite);
@@ -24,8 +24,8 @@ internal sealed class SqliteDatabase : SqlDatabase
         RETURNING token
         """;
 
-    // After this statement, Microsoft.Data.Sqlite refuses all commands until the transaction is rolled back or disposed. After its own Rollback,
-    // it would commit each command.
+    // After this statement, Microsoft.Data.Sqlite rejects all commands until the transaction is rolled back or disposed. After its own Rollback method, it
+    // would autocommit each command.
     public override string Doom => "ROLLBACK";
 
     public override AnswerStatements Answers { get; } = new(
@@ -53,7 +53,8 @@ internal sealed class SqliteDatabase : SqlDatabase
 
     public override string Later => LaterTime;
 
-    public override bool IsOtherTable(DbException failure) => Array.Exists(OtherTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
+    public override bool IsOtherTable(DbException failure) =>
+        Array.Exists(OtherTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
 
     public override async Task DoomAsync(LocalTransaction transaction)
     {
@@ -63,7 +64,7 @@ internal sealed class SqliteDatabase : SqlDatabase
         }
         catch (InvalidOperationException)
         {
-            // SQLite has rolled back already, so the driver refuses commands. A connection that is closed and opened again would accept them.
+            // SQLite has already rolled back, so the driver rejects commands. Don't close the connection, because it would accept them after being reopened.
         }
     }
 
