@@ -12,15 +12,14 @@ else
 builder.AddRedisLocks();
 builder.AddFence<ShopDb>(options => options.StoreAnswers = true);
 if (string.IsNullOrEmpty(settings.GetConnectionString("Redis")))
-    builder.Services.AddInMemoryLocking(); // Enough for one server.
+    builder.Services.AddInMemoryLocking(); // Sufficient for a single application instance.
 
 var app = builder.Build();
 using (var scope = app.Services.CreateScope())
     scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreated();
 
-// Idempotent: a repeated request gets the first answer.
-// Locked: one request at a time for each address, on all servers.
-// Fenced: the user and the answer are one commit, which a server that has lost its lock cannot make.
+// [Idempotent] replays the first response for a duplicate request. [Locked] allows one request at a time for each email address, across all application
+// instances. [Fenced] commits the user and the response together, and rejects that commit if the instance has lost its lock.
 app.MapPost("/users", [Idempotent, Locked("register:{body:email|trim|lower}", WaitMilliseconds = 5000), Fenced<ShopDb>] async (NewUser request, ShopDb db) =>
 {
     if (request.Email?.Trim().ToLowerInvariant() is not { Length: > 0 } email)
@@ -40,7 +39,7 @@ app.Run();
 
 internal sealed record NewUser(string? Email);
 
-// A real application adds a unique index on Email. This one has none, to show that it does not depend on it.
+// A real application should add a unique index on Email. This sample omits it to show that it doesn't depend on one.
 internal sealed class User
 {
     public int Id { get; set; }

@@ -10,19 +10,19 @@ builder.Services.AddDbContext<AccountsDb>(options => options.UseSqlite(settings.
 builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<AccountsDb>().AddDefaultUI();
 
 builder.AddRedisLocks();
-builder.AddFence<AccountsDb>(); // The database refuses a server that has lost its lock.
+builder.AddFence<AccountsDb>(); // The database rejects the writes of an instance that has lost its lock.
 if (string.IsNullOrEmpty(settings.GetConnectionString("Redis")))
-    builder.Services.AddInMemoryLocking(); // Enough for one server.
+    builder.Services.AddInMemoryLocking(); // Sufficient for a single application instance.
 
 var app = builder.Build();
 using (var scope = app.Services.CreateScope())
     scope.ServiceProvider.GetRequiredService<AccountsDb>().Database.EnsureCreated();
 
-// The API and the form take one lock for an address. Without an address, Identity's own validation answers.
+// The API and the form acquire the same lock for an email address. If the address is missing, Identity's validation returns its usual error.
 var inTurn = new LockPolicy { Wait = TimeSpan.FromSeconds(10) };
 app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{body:email|trim|upper|hash}", inTurn);
 
-// The second click of a double click sends the same token, and gets the answer to the first.
+// The second click of a double click sends the same antiforgery token, and receives the response to the first.
 app.MapRazorPages().ForRoute("/Identity/Account/Register")
     .RequireLock("register:{form:Input.Email|trim|upper|hash}", inTurn)
     .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
