@@ -1,6 +1,6 @@
 namespace RedisLocking.Fencing.Tests;
 
-/// <summary>A lease with the token that a test wants, which never ends but by the test's word.</summary>
+/// <summary>A lease with a given token, which is lost only if the test sets <see cref="IsLost"/>.</summary>
 internal sealed class TestLease(LockName name, long token, string? id = null) : ILockLease
 {
     public LockName Name => name;
@@ -18,7 +18,7 @@ internal sealed class TestLease(LockName name, long token, string? id = null) : 
     public void ThrowIfLost()
     {
         if (IsLost)
-            throw new LockLostException(name, "A test says that it is lost.");
+            throw new LockLostException(name, "The test has marked the lease as lost.");
     }
 
     public ValueTask<bool> ReleaseAsync() => new(!IsLost);

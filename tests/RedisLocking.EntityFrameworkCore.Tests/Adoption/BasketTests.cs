@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 
-/// <summary>A shop whose basket belongs to the user, or else to a cookie. Its clients know nothing of locks or keys.</summary>
+/// <summary>Tests a shop whose basket belongs to the signed-in user or to a cookie. Its clients aren't aware of locks or idempotency keys.</summary>
 [Tier.Unit]
 public sealed class BasketTests
 {

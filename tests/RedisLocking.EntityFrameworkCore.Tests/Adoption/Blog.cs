@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 
-/// <summary>The context of an application, which knows nothing of fencing.</summary>
+/// <summary>An application context that has no fencing configuration.</summary>
 internal class Blog(DbContextOptions options) : DbContext(options)
 {
     public DbSet<Author> Authors => Set<Author>();

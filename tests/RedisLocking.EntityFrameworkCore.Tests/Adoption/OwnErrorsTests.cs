@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 
-/// <summary>An application that locks a command, and has its own validation and its own errors.</summary>
+/// <summary>Tests an application that locks a command, and has custom validation and error handling.</summary>
 [Tier.Unit]
 public sealed class OwnErrorsTests
 {

@@ -8,7 +8,7 @@ using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 
-/// <summary>The tests that a fenced application had before, in the ways in which they replace its database.</summary>
+/// <summary>Verifies that an application's existing tests still pass after it adds fencing, however they replace its database.</summary>
 [Tier.Unit]
 public sealed class OwnTestsTests : IDisposable
 {

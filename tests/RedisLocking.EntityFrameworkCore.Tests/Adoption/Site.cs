@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 
-/// <summary>An application with <c>AddRedisLocks</c> on a test server. It has no connection string.</summary>
+/// <summary>Hosts an application with <c>AddRedisLocks</c> on a test server, without a Redis connection string.</summary>
 internal sealed class Site : IAsyncDisposable
 {
     private WebApplication? _app;
@@ -40,7 +40,7 @@ internal sealed class Site : IAsyncDisposable
         await _app.StartAsync();
     }
 
-    /// <summary>Returns the status and the body.</summary>
+    /// <summary>Sends a POST request, and returns its status code and body as one string.</summary>
     public async Task<string> PostAsync(string route, object? body = null, params (string Name, string Value)[] headers)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, route) { Content = body as HttpContent ?? JsonContent.Create(body) };

@@ -23,7 +23,8 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
         var app = Own(builder.Build());
         app.Use((context, next) =>
-            InTransactionIfAsync(context.Request.Query["ownTransaction"] == "around", context.RequestServices.GetRequiredService<ShopDb>(), () => next(context)));
+            InTransactionIfAsync(
+                context.Request.Query["ownTransaction"] == "around", context.RequestServices.GetRequiredService<ShopDb>(), () => next(context)));
         app.MapPost("/fenced", BuyTwiceAsync).RequireLock("product").WithMetadata(new FencedAttribute<ShopDb>());
         app.MapPost("/locked", BuyTwiceAsync).RequireLock("product");
         await app.StartAsync();

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
-/// <summary><c>AddFencing</c> moves the answers of <c>[Idempotent]</c> from Redis into the database.</summary>
+/// <summary>Tests that <c>AddFencing</c> moves the stored responses of <c>[Idempotent]</c> from Redis to the database.</summary>
 [Tier.System]
 public sealed class MovedAnswerTests(Databases databases) : ShopTest(databases, Provider.Sqlite)
 {
@@ -24,15 +24,15 @@ public sealed class MovedAnswerTests(Databases databases) : ShopTest(databases, 
             (await PayAsync(fenced, "first")).ShouldBe("payment 1");
             (await PayAsync(fenced, "second")).ShouldBe("payment 2");
             (await PayAsync(fenced, "second")).ShouldBe("payment 2");
-            await Eventually.BecomesTrueAsync(() => HasMarkAsync(redis), "the start has left its mark");
+            await Eventually.BecomesTrueAsync(() => HasMarkAsync(redis), "the application has written its marker");
         }
 
         _log.CountEvent(31).ShouldBe(0);
         await using var after = await StartAsync(redis, hasFencing: false);
-        await Eventually.BecomesTrueAsync(() => _log.CountEvent(31) == 1, "the start has warned");
+        await Eventually.BecomesTrueAsync(() => _log.CountEvent(31) == 1, "the warning is logged at startup");
     }
 
-    // No other key lasts for months.
+    // The marker is the only key with a TTL of months.
     private static async Task<bool> HasMarkAsync(RedisServer redis) => (await redis.CliAsync(
         "EVAL", "for _, key in ipairs(redis.call('KEYS', '*')) do if redis.call('TTL', key) > 1e7 then return 1 end end return 0", "0")).Number == 1;
 

@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
-/// <summary>samples/ExactlyOnce.</summary>
+/// <summary>Tests the sample in samples/ExactlyOnce.</summary>
 [Tier.Unit]
 public sealed class SampleTests(Databases databases)
 {
@@ -36,7 +36,11 @@ public sealed class SampleTests(Databases databases)
 
     private static async Task<(HttpStatusCode Status, string Body)> RegisterAsync(HttpClient http, int key)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/users") { Content = JsonContent.Create(new { email = " Ann@example.com" }), Headers = { { "Idempotency-Key", $"key-{key}" } } };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/users")
+        {
+            Content = JsonContent.Create(new { email = " Ann@example.com" }),
+            Headers = { { "Idempotency-Key", $"key-{key}" } },
+        };
         using var response = await http.SendAsync(request);
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
-/// <summary>A shop with endpoints, a controller and MediatR. Its validator loads the product before the lock.</summary>
+/// <summary>A shop with minimal API endpoints, a controller and MediatR. Its validator loads the product before the lock is acquired.</summary>
 public static class Shop
 {
     public static async Task<WebApplication> StartAsync(TestDatabase database)
@@ -17,7 +17,8 @@ public static class Shop
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         builder.Services.AddDbContextPool<ShopDb>(database.Configure);
-        builder.Services.AddControllers().AddApplicationPart(typeof(Shop).Assembly).AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
+        builder.Services.AddControllers().AddApplicationPart(typeof(Shop).Assembly)
+            .AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
         builder.Services.AddMediatR(mediator =>
         {
             mediator.TypeEvaluator = type => type.Namespace != typeof(Adoption.Site).Namespace; // Those requests belong to other applications.
@@ -31,7 +32,8 @@ public static class Shop
         app.MapPost("/messages/{id}", (int id, ISender sender) => sender.Send(new Buy(id)));
         app.MapPost("/nested/{id}", [Idempotent, Fenced<ShopDb>] (int id, ISender sender) => sender.Send(new Buy(id)));
         app.MapGroup("/endpoints").WithMetadata(new FencedAttribute<ShopDb>())
-            .MapPost("/{id}", [Idempotent, Locked("product:{id}", WaitMilliseconds = 60_000)] async (int id, int? status, ShopDb db) => Results.Json(await BuyAsync(db, id), statusCode: status));
+            .MapPost("/{id}", [Idempotent, Locked("product:{id}", WaitMilliseconds = 60_000)] async (int id, int? status, ShopDb db) =>
+                Results.Json(await BuyAsync(db, id), statusCode: status));
         await app.StartAsync();
         return app;
     }

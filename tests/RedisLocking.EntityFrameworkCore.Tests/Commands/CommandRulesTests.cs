@@ -3,7 +3,9 @@ using RedisLocking.EntityFrameworkCore.Commands;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Commands;
 
-/// <summary>The rules over every combination of facts. Each test states a promise of the docs, and names the commands that break it.</summary>
+/// <summary>
+/// Tests <see cref="CommandRules"/> with every combination of facts. Each test checks one documented rule, and lists the commands that violate it.
+/// </summary>
 [Tier.Unit]
 public sealed class CommandRulesTests
 {

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>The answers in the database of the context.</summary>
+/// <summary>Tests the storage of responses in the context's database.</summary>
 public abstract class AnswerContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     private IAnswerStore Answers => Scope.GetRequiredService<IAnswerStore>();
@@ -50,7 +50,7 @@ public abstract class AnswerContract(Databases databases, Provider provider) : S
         await BeginAsync(Lease);
         await using var outer = await Db.Database.BeginTransactionAsync();
 
-        await ShouldRefuseAsync(() => RunAsync(transaction => transaction.KeepAsync(Answer)), "must commit before it answers");
+        await ShouldRefuseAsync(() => RunAsync(transaction => transaction.KeepAsync(Answer)), "must commit before it responds");
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public abstract class AnswerContract(Databases databases, Provider provider) : S
 
         await cleanup.StartAsync(CancellationToken.None);
 
-        await Eventually.BecomesTrueAsync(async () => await CountAsync("idempotent_answers") == 0, "the answers are removed");
+        await Eventually.BecomesTrueAsync(async () => await CountAsync("idempotent_answers") == 0, "the responses are removed");
         await cleanup.StopAsync(CancellationToken.None);
         (await CountAsync("lock_fence")).ShouldBe(1);
     }

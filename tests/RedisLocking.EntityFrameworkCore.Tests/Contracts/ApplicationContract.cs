@@ -3,7 +3,7 @@ using RedisLocking.EntityFrameworkCore.Tests.Applications;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>Requests over HTTP, through the adapters.</summary>
+/// <summary>Tests fenced requests end to end, over HTTP and through the adapters.</summary>
 public abstract class ApplicationContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     [Fact]

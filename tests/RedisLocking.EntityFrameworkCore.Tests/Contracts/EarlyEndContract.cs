@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>A fenced endpoint whose handler ends its transaction, or relies on one of its own, is never silently wrong.</summary>
+/// <summary>Verifies that a fenced endpoint never fails silently if its transaction ends early or its handler relies on a separate one.</summary>
 public abstract class EarlyEndContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     private readonly RecordedLog _log = new(LogLevel.Warning);
@@ -77,7 +77,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
             },
             new IdempotencyPolicy { KeepStatus = _ => false });
 
-        _log.Count("/buy has answered with an error, so its fenced transaction discards").ShouldBe(warnings);
+        _log.Count("/buy returned an error response, so its fenced transaction discards").ShouldBe(warnings);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
             Db.Database.AutoSavepointsEnabled = false;
             Db.AddRange(new Product { Id = -Id }, new Product { Id = Id });
             await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
-        }), "EF has not undone its first part");
+        }), "EF Core has not undone its first part");
 
         (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeFalse();
     }
@@ -150,7 +150,7 @@ public sealed class PostgreSqlEarlyEndTests(Databases databases) : EarlyEndContr
 [Tier.System]
 public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.MySqlConnector)
 {
-    // A deadlock inside a reader ends the transaction in the same way, because EF reports no failed command.
+    // A deadlock inside a reader ends the transaction in the same way, because EF Core doesn't report a failed command for it.
     [Fact]
     public async Task After_a_rollback_that_EF_has_not_seen_no_write_commits_by_itself()
     {

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>The guard as one call, on a context of the container and on one from <c>new</c>.</summary>
+/// <summary>Tests <c>GuardAsync</c>, both on a context from the container and on one that is created with <c>new</c>.</summary>
 public abstract class GuardContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     public static TheoryData<bool> FromContainer => [true, false];
@@ -24,7 +24,8 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     }
 
     [Fact]
-    public Task Without_a_transaction_there_is_nothing_to_guard() => ShouldRefuseAsync(() => Db.GuardAsync(Lease), "Call Database.BeginTransactionAsync() first");
+    public Task Without_a_transaction_there_is_nothing_to_guard() =>
+        ShouldRefuseAsync(() => Db.GuardAsync(Lease), "Call Database.BeginTransactionAsync() first");
 
     [Theory]
     [MemberData(nameof(FromContainer))]

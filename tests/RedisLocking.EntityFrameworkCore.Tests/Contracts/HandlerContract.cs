@@ -3,10 +3,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>What a fenced handler writes is committed whole, or not at all.</summary>
+/// <summary>Verifies that the writes of a fenced handler are committed atomically.</summary>
 public abstract class HandlerContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
-    // SQL Server would find a missing column when it compiles the batch, and so never run the rollback.
+    // Uses THROW, because SQL Server would detect a missing column while compiling the batch, and so never run the rollback.
     internal const string SqlServerRollback = "ROLLBACK; THROW 50000, 'The transaction is rolled back.', 1";
 
     [Fact]
@@ -158,7 +158,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await StockShouldBeAsync(99);
     }
 
-    // PostgreSQL's driver notices it only when it sends the commit.
+    // Npgsql detects the broken connection only when it sends the commit.
     [Fact]
     public async Task A_connection_that_breaks_before_the_commit_fails_it()
     {
@@ -186,7 +186,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await StockShouldBeAsync(99);
     }
 
-    // MySQL does this after a deadlock. PostgreSQL does it after any error.
+    // MySQL rolls back after a deadlock, and PostgreSQL after any error.
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -287,7 +287,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
 
     [Fact]
     public Task Two_handlers_cannot_use_one_context_at_once() =>
-        RunAsync(_ => ShouldRefuseAsync(() => RunAsync(_ => Task.CompletedTask), "Give each its own scope"));
+        RunAsync(_ => ShouldRefuseAsync(() => RunAsync(_ => Task.CompletedTask), "Give each a separate scope"));
 
     private async Task BuyInEachWayAsync()
     {

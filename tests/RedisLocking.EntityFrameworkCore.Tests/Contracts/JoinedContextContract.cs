@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>A second context that joins the fenced transaction works with current rows, or fails.</summary>
+/// <summary>Verifies that a second context that joins the fenced transaction either has current entities or fails.</summary>
 public abstract class JoinedContextContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     private ShopDb Second => field ??= Own(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());

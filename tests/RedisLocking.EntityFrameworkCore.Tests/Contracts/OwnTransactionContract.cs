@@ -3,7 +3,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>Transactions that the application begins, inside a fenced handler or around it.</summary>
+/// <summary>Tests application-managed transactions, both inside a fenced handler and around it.</summary>
 public abstract class OwnTransactionContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     [Fact]
@@ -14,7 +14,7 @@ public abstract class OwnTransactionContract(Databases databases, Provider provi
             await using (await Db.Database.BeginTransactionAsync())
                 (await Db.Products.FindAsync(Id))!.Stock = 0;
             await fenced.GuardAsync(FakeLease.New());
-        }), "left from a failed save or a rollback");
+        }), "remain from a failed save or a rollback");
 
         await StockShouldBeAsync(100);
     }
@@ -91,7 +91,7 @@ public abstract class OwnTransactionContract(Databases databases, Provider provi
                 await BuyAsync(Db);
             (await Db.Products.FindAsync(Id))!.Stock--;
             await fenced.GuardAsync(FakeLease.New());
-        }), "left from a failed save or a rollback");
+        }), "remain from a failed save or a rollback");
 
         await StockShouldBeAsync(100);
     }

@@ -5,7 +5,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>The cases that SQLite does not have: transactions at the same time, a <see cref="TransactionScope"/>, and the idle limit.</summary>
+/// <summary>Tests the cases that SQLite doesn't support: concurrent transactions, a <see cref="TransactionScope"/>, and the idle limit.</summary>
 public abstract class ServerGuardContract(Databases databases, Provider provider) : GuardContract(databases, provider)
 {
     [Fact]
@@ -102,7 +102,8 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     [InlineData(-1, null)]
     public async Task The_idle_limit_follows_the_option_and_ends_with_the_transaction(int? option, int? seconds)
     {
-        Scope = NewScope(options => options.IdleLimit = option switch { null => null, -1 => Timeout.InfiniteTimeSpan, _ => TimeSpan.FromSeconds(option.Value) });
+        Scope = NewScope(
+            options => options.IdleLimit = option switch { null => null, -1 => Timeout.InfiniteTimeSpan, _ => TimeSpan.FromSeconds(option.Value) });
         await Db.Database.OpenConnectionAsync();
         var usual = await LimitAsync();
 

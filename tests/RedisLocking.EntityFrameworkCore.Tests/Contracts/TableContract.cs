@@ -6,7 +6,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
-/// <summary>The tables of <c>AddLockingTables</c> are those of the scripts.</summary>
+/// <summary>Verifies that <c>AddLockingTables</c> creates the same tables as the SQL scripts.</summary>
 public abstract class TableContract(Databases databases, Provider provider)
 {
     internal const string SqlServerCatalog =

@@ -6,18 +6,18 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>
-/// Plain EF Core, with each difference that docs/entity-framework.md allows a <c>[Fenced]</c> handler. There are no others:
+/// Models plain EF Core plus the only differences that the docs allow for a <c>[Fenced]</c> handler:
 /// <list type="number">
-/// <item>It may refuse a step or its commit with an exception that explains why.</item>
-/// <item>If it throws, nothing of it is committed.</item>
-/// <item>It has one transaction: its own ones are savepoints, a save is atomic, nothing is retried, and a second context sees no write.</item>
+/// <item>The handler can reject a step or its commit with an exception that explains why.</item>
+/// <item>If it throws, none of its writes are committed.</item>
+/// <item>It has one transaction: inner ones are savepoints, a save is atomic, nothing is retried, and a second context sees no write.</item>
 /// <item>Each guard saves the pending changes, and reloads the entities whose rows have changed.</item>
 /// <item>After a failed save or a rollback, the changes that are left at its end are dropped, and the entities are reloaded.</item>
 /// <item>If it commits through the driver, it fails, and writes nothing more.</item>
 /// </list>
 /// </summary>
-/// <param name="fenced">The run with <c>[Fenced]</c>, whose refusals are repeated.</param>
-/// <param name="leavesOutFailedHandler">Whether the request ends before the handler that has thrown.</param>
+/// <param name="fenced">The run with <c>[Fenced]</c>, whose rejections are replayed.</param>
+/// <param name="leavesOutFailedHandler">Whether the request stops before the handler that has thrown.</param>
 internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler) : Way(Fencing.None)
 {
     private readonly HashSet<int> _guards = [];
@@ -29,10 +29,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
 
     private bool IsInHandler => _guards.Count > 0;
 
-    /// <summary>Describes a difference that is not allowed. Returns null if there is none.</summary>
+    /// <summary>Returns a description of a difference that isn't allowed, or null if there is none.</summary>
     public static async Task<string?> FindOtherAsync(Runner runner, Handler handler, Run fenced, Run plain)
     {
-        // 6
+        // Difference 6.
         if (fenced.Request.RowsOfEarlyCommit is { } committed)
             return fenced.Request.FencedFailure is null ? "It has not reported its early commit." : Run.CompareRows(committed, fenced.Rows);
         if (fenced.Request.FencedFailure is not { } failure)
@@ -45,20 +45,20 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         Task<Run> RunAsync(bool leavesOut) => runner.RunAsync(handler, new AllowedDifferences(fenced, leavesOut));
     }
 
-    // 1
+    // Difference 1.
     public override async Task<object?> RunAsync(Call call)
     {
         RepeatRefusal(call);
 
-        // 3. A second context is not refused if it finds nothing to change.
+        // Difference 3: a second context isn't rejected if it finds nothing to change.
         if (IsInHandler && call.Step.Operation == Writes.Beside && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Value: "0" })
             return 0;
 
-        // 3. A savepoint detects changes, as a save would.
+        // Difference 3: a savepoint runs change detection, as a save would.
         if (IsInHandler && (Blocks.Transactions.Contains(call.Step.Operation) || Blocks.Savepoints.Contains(call.Step.Operation)))
             _ = call.Db.ChangeTracker.Entries();
 
-        // 4
+        // Difference 4.
         if (call.Step.Operation.End is null && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { } next && KeyTrackedBy(call) is { } key
             && !next.Tracked.Contains(key))
         {
@@ -72,7 +72,7 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
 
     public override void AfterBody(Call call)
     {
-        // 2. The transaction around a failed handler may fail too.
+        // Difference 2: the transaction around a failed handler can also fail.
         if (call.Request.IsCut && fenced.Failure is not null)
             throw new HandlerException();
         RepeatRefusal(call);
@@ -87,7 +87,7 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         }
         else if (leavesOutFailedHandler && call.Request.OuterLocks == fenced.Request.OuterLocks)
         {
-            // 2
+            // Difference 2.
             call.Request.IsCut = true;
         }
         else
@@ -96,24 +96,24 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         }
     }
 
-    // 3
+    // Difference 3.
     public override async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level) =>
         IsInHandler && call.Request.Transaction is { } around
             ? new DescribedSavepoint(around, call.Request.NewSavepointName())
             : await base.BeginAsync(call, level);
 
-    // 1. After an error in a transaction, PostgreSQL refuses each command with 25P02. The driver itself refuses to join a TransactionScope.
+    // Difference 1. After an error in a transaction, PostgreSQL rejects each command with 25P02. The driver itself can fail to enlist in a TransactionScope.
     private static bool IsRefusal(Exception? failure) => Outcome.Causes(failure).Any(cause =>
         cause is DbException { SqlState: "25P02" } or System.Transactions.TransactionInDoubtException
         || cause.StackTrace?.Contains("Connection.EnlistTransaction", StringComparison.Ordinal) == true
         || (cause is InvalidOperationException && IsOfProduct(cause.TargetSite?.DeclaringType)));
 
-    // An exception that was kept for later is first thrown by ExceptionDispatchInfo.
+    // A stored exception that is rethrown later has ExceptionDispatchInfo as its target site.
     private static bool IsOfProduct(Type? thrower) =>
         thrower == typeof(ExceptionDispatchInfo)
             || (thrower?.Assembly != typeof(Way).Assembly && thrower?.Namespace?.StartsWith("RedisLocking", StringComparison.Ordinal) == true);
 
-    // 3, and 4: Find does not return an entity whose row is gone or hidden.
+    // Differences 3 and 4. Find doesn't return an entity whose row is deleted or hidden.
     private static bool MaySeeOtherValue(Step step) =>
         step.Operation == Reads.InSecondContext || step.Operation == Reads.Connection || step.Operation == Reads.Find;
 
@@ -139,12 +139,12 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         var (behavior, first) = (database.AutoTransactionBehavior, call.Request.Outcomes.Count);
         try
         {
-            // 3
+            // Difference 3.
             database.AutoTransactionBehavior = AutoTransactionBehavior.WhenNeeded;
             await GuardAsync(call);
             await call.RunBodyAsync();
 
-            // 5
+            // Difference 5.
             if (call.Request.Outcomes.Skip(first).Any(UndoesWrites))
                 _reload.DropChangesAndRun(call.Db);
         }
@@ -155,7 +155,7 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         }
     }
 
-    // 4
+    // Difference 4.
     private async Task GuardAsync(Call call)
     {
         if (!_guards.Add(call.Number))

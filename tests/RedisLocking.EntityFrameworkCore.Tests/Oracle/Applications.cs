@@ -5,9 +5,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The applications of one process. Each is built when it is first needed, and all have the same locks.</summary>
+/// <summary>Builds the service providers of one simulated process on demand. They all share one lock provider.</summary>
 /// <param name="database">The default database.</param>
-/// <param name="now">The time of the process, which stands still. The process with the later time gets the greater tokens.</param>
+/// <param name="now">The fixed time of the process. A process with a later time gets higher fencing tokens.</param>
 internal sealed class Applications(TestDatabase database, DateTimeOffset now) : IAsyncDisposable
 {
     private readonly Dictionary<(Fencing, Mapping, Settings), ServiceProvider> _built = [];

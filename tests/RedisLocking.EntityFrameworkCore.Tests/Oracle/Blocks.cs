@@ -4,15 +4,15 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The steps that have a body.</summary>
+/// <summary>Defines the operations that contain a body of other steps.</summary>
 internal static class Blocks
 {
-    /// <summary>The value of a savepoint outside of a transaction.</summary>
+    /// <summary>The result of a savepoint step outside of a transaction.</summary>
     public const string Skipped = "skipped";
 
     public static Operation Lock { get; } = Operation.Block("Send([Locked(\"lock#\")] request) =>", "}", call => call.Request.LockAsync(call));
 
-    /// <summary>The same, but it is never <c>[Fenced]</c> itself if it is nested in another request.</summary>
+    /// <summary>Gets a variant of <see cref="Lock"/> that isn't <c>[Fenced]</c> if it's nested in another request.</summary>
     public static Operation LockOnly { get; } = Lock with { Code = "Send([Locked(\"lock#\") /* not [Fenced] if nested */] request) =>" };
 
     public static Operation Catch { get; } = Operation.Block("try", "} catch { }", async call =>
@@ -23,7 +23,7 @@ internal static class Blocks
         }
         catch (Exception) when (!call.Request.IsCut)
         {
-            // The step that has thrown has recorded the exception.
+            // The failing step has already recorded the exception.
         }
     });
 
@@ -56,7 +56,7 @@ internal static class Blocks
 
     public static Operation[] Savepoints { get; } = [Savepoint(keeps: true), Savepoint(keeps: false)];
 
-    /// <summary>SQLite has none.</summary>
+    /// <summary>Gets the <c>TransactionScope</c> operations, which SQLite doesn't support.</summary>
     public static Operation[] Scopes { get; } = [Scope(completes: true), Scope(completes: false)];
 
     public static bool RollsBack(Step step) => step.Operation == Rollback || step.Operation == NoCommit || step.Operation == Savepoints[1];
@@ -91,7 +91,7 @@ internal static class Blocks
 
     private static string EndOfScope(bool completes) => completes ? "} scope.Complete();" : "}";
 
-    // A retrying strategy allows a transaction only inside its delegate, which it runs again after a transient error.
+    // A retrying strategy allows a transaction only inside its delegate, which it retries after a transient error.
     private static Operation InStrategy(string code, string end, Func<Call, Task> runAsync) => Operation.Block(code, end, call =>
         call.Db.Database.CreateExecutionStrategy().ExecuteAsync(() => call.Request.Pause.InTransactionAsync(() => runAsync(call))));
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>A step that runs in a request. It chooses between the synchronous and the asynchronous methods of EF Core.</summary>
+/// <summary>Represents one execution of a step in a request. It selects the synchronous or asynchronous EF Core methods.</summary>
 internal sealed record Call(Request Request, Step Step)
 {
     public OracleDb Db => Request.Db;
@@ -21,17 +21,17 @@ internal sealed record Call(Request Request, Step Step)
 
     public Task<object?> SaveAsync(DbContext db) => EitherAsync(db.SaveChanges, () => db.SaveChangesAsync());
 
-    /// <summary>Narrows a query to the item of the step.</summary>
+    /// <summary>Filters a query to the step's item.</summary>
     public IQueryable<Item> Row(IQueryable<Item> items)
     {
         var id = Number;
         return items.Where(item => item.Id == id);
     }
 
-    /// <summary>Sets the variable of the step's item.</summary>
+    /// <summary>Loads the step's item into its variable.</summary>
     public async Task<Item?> LoadAsync(IQueryable<Item> items) => Request.Variables[Number] = (await ListAsync(Row(items))).SingleOrDefault();
 
-    /// <summary>Returns the variable of the step's item. If it is not set, it is loaded without filters.</summary>
+    /// <summary>Returns the variable of the step's item. If it isn't set, the item is loaded without query filters.</summary>
     public async Task<Item?> ItemAsync() => Request.Variables.GetValueOrDefault(Number) ?? await LoadAsync(Db.Items.IgnoreQueryFilters());
 
     public Task RunBodyAsync() => Request.RunBodyAsync(Step);

@@ -1,9 +1,9 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The statements that change what the context tracks.</summary>
+/// <summary>Defines the operations that modify tracked entities.</summary>
 internal static class Changes
 {
-    // The servers round this time to microseconds.
+    // Database servers round this time to microseconds.
     private static readonly DateTime Now = new DateTime(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddTicks(1_234_567);
 
     public static Operation Buy { get; } = OfItem("item#.Stock--", (_, item) => item.Stock--);

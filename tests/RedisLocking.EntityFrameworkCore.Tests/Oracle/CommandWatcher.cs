@@ -4,10 +4,10 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>Lets a request pause or fail inside a step: before each command, begin and commit of EF Core.</summary>
+/// <summary>Lets a request pause or fail within a step, before EF Core sends a command or begins or commits a transaction.</summary>
 internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
 {
-    /// <summary>The model of the contexts that have this interceptor. A pooled context can get nothing but its options.</summary>
+    /// <summary>Gets the model of the contexts that have this interceptor. A pooled context can receive values only through its options.</summary>
     public ShopModel Model => model;
 
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
@@ -39,7 +39,7 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
         new(Reach(eventData, "a commit", result));
 
-    // SQLite has no option in the connection string that keeps a commit from waiting for the disk.
+    // SQLite has no connection string option that stops a commit from waiting for the disk.
     public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
     {
         if (connection is SqliteConnection sqlite)

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The reload of a guard, as <see cref="AllowedDifferences"/> describes it. It keeps a change that EF Core has not detected.</summary>
+/// <summary>Models the reload of a guard as <see cref="AllowedDifferences"/> describes it. It preserves changes that EF Core hasn't detected.</summary>
 internal sealed class DescribedReload
 {
     private readonly HashSet<object> _ownValues = new(ReferenceEqualityComparer.Instance);
@@ -16,7 +16,7 @@ internal sealed class DescribedReload
             _ownValues.Add(item);
     }
 
-    /// <summary>Frees the key of an item whose row was gone or hidden at a reload, or whose reload may have failed.</summary>
+    /// <summary>Detaches an item whose row was deleted or hidden at a reload, or whose reload might have failed, so that its key can be reused.</summary>
     public void DetachMissing(OracleDb db, int id)
     {
         foreach (var item in _missing.Where(item => item.Id == id))
@@ -59,7 +59,7 @@ internal sealed class DescribedReload
         if (entry.Entity is Item { Id: var id } item && !((OracleDb)entry.Context).Items.Any(row => row.Id == id))
             _missing.Add(item);
 
-        // An item whose row is gone stays tracked here, because the save of a later change to it must not succeed.
+        // An item whose row is deleted remains tracked here, because saving a later change to it must fail.
         if (entry.GetDatabaseValues() is not { } stored)
         {
             if (entry.Entity is Sale)

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>A transaction inside another one, as <see cref="AllowedDifferences"/> describes it. Plain EF Core would throw.</summary>
+/// <summary>Models a nested transaction as <see cref="AllowedDifferences"/> describes it. Plain EF Core would throw instead.</summary>
 internal sealed class DescribedSavepoint : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
     private readonly IDbContextTransaction _around;
@@ -13,7 +13,8 @@ internal sealed class DescribedSavepoint : IDbContextTransaction, IInfrastructur
 
     public DescribedSavepoint(IDbContextTransaction around, string name)
     {
-        (_around, _name) = (around, name);
+        _around = around;
+        _name = name;
         around.CreateSavepoint(name);
     }
 

@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>What both generators need to know about the drivers.</summary>
+/// <summary>Provides the driver-specific details that the generated tests need.</summary>
 internal static class Drivers
 {
     // SQL Server reports 1222 for a row, and the fence throws 50000 if sp_getapplock has timed out.
@@ -24,7 +24,7 @@ internal static class Drivers
         _ => new MySqlConnection(connectionString),
     };
 
-    /// <summary>The statement after which a connection to a server fails instead of waiting for a lock.</summary>
+    /// <summary>Returns the statement that makes a connection fail instead of waiting for a database lock.</summary>
     public static string NeverWait(Provider provider) => provider switch
     {
         Provider.PostgreSql => "SET lock_timeout = 1",

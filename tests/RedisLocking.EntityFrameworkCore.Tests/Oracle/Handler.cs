@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The options of the application, and the state in which a request finds it.</summary>
+/// <summary>Specifies the options of the application, and its state when a request starts.</summary>
 [Flags]
 internal enum Settings
 {
@@ -18,7 +18,7 @@ internal enum Settings
     FenceRowsExist = 256,
 }
 
-/// <summary>What one request does before its lock, under it and after it.</summary>
+/// <summary>Represents what one request does before, during and after holding its lock.</summary>
 internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList<Step> Steps)
 {
     public bool Has(Settings setting) => Settings.HasFlag(setting);
@@ -42,6 +42,7 @@ internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList
     }
 }
 
+/// <summary>Represents one step of a handler.</summary>
 /// <param name="Operation">What the step does.</param>
 /// <param name="Number">The item or the lock that it uses.</param>
 /// <param name="IsAsync">Whether it calls the asynchronous methods of EF Core.</param>
@@ -53,8 +54,9 @@ internal sealed record Step(Operation Operation, int Number, bool IsAsync, IRead
     public override string ToString() => Fill(Operation.Code);
 }
 
-/// <param name="Code">How it is printed. <c>#</c> stands for the number of the step, and <c>~</c> for the suffix of an asynchronous method.</param>
-/// <param name="RunAsync">Runs it, and returns what the application would see.</param>
+/// <summary>Represents an operation that a step can perform.</summary>
+/// <param name="Code">The text that is printed for it. <c>#</c> is replaced by the step's number, and <c>~</c> by the suffix of an asynchronous method.</param>
+/// <param name="RunAsync">Runs the operation, and returns the result that the application would see.</param>
 /// <param name="End">The last line of a block. Null for a single statement.</param>
 internal sealed record Operation(string Code, Func<Call, Task<object?>> RunAsync, string? End = null)
 {

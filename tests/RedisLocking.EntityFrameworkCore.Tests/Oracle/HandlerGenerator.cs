@@ -2,12 +2,12 @@ using CsCheck;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>Makes the handler of a seed. Most changes are saved and most failures are caught, so that most handlers get to their end.</summary>
+/// <summary>Generates the handler for a seed. Most changes are saved and most failures are caught, so that most handlers run to completion.</summary>
 internal sealed class HandlerGenerator
 {
     private static readonly Gen<Step[]> Nothing = Gen.Const<Step[]>([]);
 
-    // Steps must often meet on one item.
+    // The distribution is skewed so that steps often use the same item.
     private static readonly Gen<int> Items = Gen.Frequency((6, 1), (2, 2), (2, 3));
 
     private static readonly Gen<Step[]> Save = One(Writes.Save), Change = Gen.Frequency((1, One(Changes.Buy)), (4, One(Changes.All)));
@@ -33,7 +33,7 @@ internal sealed class HandlerGenerator
 
     public Handler Generate(int seed) => _handlers.Generate(new PCG(1, Scatter(seed)), null, out _);
 
-    // The first numbers of neighbouring states are alike.
+    // Scatters the seed, because adjacent generator states produce similar first numbers.
     private static ulong Scatter(int seed) => unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15);
 
     private static Gen<Step[]> Around() => Gen.Frequency(

@@ -1,8 +1,8 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>
-/// Takes away from a failing handler as long as it fails. CsCheck's own shrinking draws new handlers at random, which needs far more runs
-/// than a database allows, and gives another result each time.
+/// Removes parts of a failing handler for as long as it still fails. CsCheck's built-in shrinking generates new handlers at random, which needs too many runs
+/// for a database and isn't reproducible.
 /// </summary>
 internal static class HandlerShrinker
 {

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Metadata.Builders;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The ways to map the same tables. The list is short, because EF Core compiles each query once for each model.</summary>
+/// <summary>Specifies how the tables are mapped. The list is short, because EF Core compiles each query once for each model.</summary>
 internal enum Mapping
 {
     Simple,
@@ -27,7 +27,7 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
 
     public DbSet<Sale> Sales => Set<Sale>();
 
-    /// <summary>Null in the second holder, and while the tables are created.</summary>
+    /// <summary>Gets or sets the running request. It's null for the second holder, and while the tables are created.</summary>
     public Request? Request { get; set; }
 
     public T New<T>(Action<T> fill)
@@ -71,7 +71,7 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
             items.Ignore(item => item.Label);
     }
 
-    /// <summary>Gives each <see cref="ShopModel"/> its own entry in the cache of models.</summary>
+    /// <summary>Gives each <see cref="ShopModel"/> a separate entry in the model cache.</summary>
     public sealed class ModelKeys : IModelCacheKeyFactory
     {
         public object Create(DbContext context, bool designTime) => (((OracleDb)context)._shop, designTime);

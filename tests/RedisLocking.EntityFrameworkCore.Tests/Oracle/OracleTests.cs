@@ -3,7 +3,7 @@ using RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>
-/// Runs generated handlers with plain EF Core and with each way of fencing, alone and with a second holder. A seed repeats its handler.
+/// Runs generated handlers with plain EF Core and with each kind of fence, alone and with a second holder. A seed reproduces its handler.
 /// A second test generates the code around the handlers as well, as scenarios.
 /// For a long run, set <c>ORACLE_HANDLERS</c> to their number and <c>ORACLE_SEED</c> to the first seed. On PostgreSQL, run at most 2,500 at a
 /// time, because Npgsql never returns a connection to its pool that has failed to join a <c>TransactionScope</c>.
@@ -18,7 +18,8 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
     [Tier.Campaign]
     public async Task Generated_handlers_behave_as_with_plain_EF_Core_and_write_nothing_behind_a_second_holder()
     {
-        var (count, mostFindings) = (Number("ORACLE_HANDLERS", usualHandlers), Number("ORACLE_FINDINGS", 3));
+        var count = Number("ORACLE_HANDLERS", usualHandlers);
+        var mostFindings = Number("ORACLE_FINDINGS", 3);
         var generator = new HandlerGenerator(hasScopes: provider != Provider.Sqlite);
         await using var runner = await Runner.StartAsync(databases, provider);
         var rules = new Rules(runner);
@@ -39,10 +40,10 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
             }
         }
 
-        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Refusals} refused holders.");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Refusals} rejected holders.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
-        // These shares keep the rules from passing because nothing happens.
+        // These minimums ensure that the rules don't pass vacuously.
         rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
         rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 5);
 
@@ -55,7 +56,8 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
     [Tier.Campaign]
     public async Task Generated_scenarios_are_refused_only_behind_a_later_holder_and_have_no_gap_without_a_warning()
     {
-        var (count, mostFindings) = (Number("ORACLE_HANDLERS", UsualScenarios), Number("ORACLE_FINDINGS", 3));
+        var count = Number("ORACLE_HANDLERS", UsualScenarios);
+        var mostFindings = Number("ORACLE_FINDINGS", 3);
         await using var runner = await ScenarioRunner.StartAsync(databases, provider);
         var rules = new ScenarioRules(runner);
         List<string> findings = [];
@@ -64,17 +66,17 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
             if (await rules.CheckAsync(ScenarioGenerator.Generate(provider, seed), seed) is not { } breach)
                 continue;
 
-            // Each run of a scenario that waits for itself takes a timeout, so a survey of many findings sets ORACLE_SHRINK=0.
+            // Each run of a scenario that deadlocks takes a full timeout, so set ORACLE_SHRINK=0 to survey many findings.
             findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1. {(Number("ORACLE_SHRINK", 1) == 0 ? breach : await rules.ShrinkAsync(breach))}");
             TestContext.Current.TestOutputHelper!.WriteLine(findings[^1]);
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{count} scenarios: {rules.Invalid} left out, {rules.Waiters} waiters, {rules.Refusals} refused, "
+            $"{count} scenarios: {rules.Invalid} left out, {rules.Waiters} waiters, {rules.Refusals} rejected, "
             + $"{rules.StoppedHolders} earlier holders stopped, {rules.NamedGaps} gaps with a warning.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
-        // These shares keep the rules from passing because nothing happens.
+        // These limits ensure that the rules don't pass vacuously.
         rules.Invalid.ShouldBeLessThanOrEqualTo(count / 50);
         rules.Waiters.ShouldBeGreaterThanOrEqualTo(count / 2);
         rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 10);

@@ -1,14 +1,16 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>
-/// Pauses a request at one moment under a lock, and lets a second holder of that lock read. If the second holder would have to wait, the
-/// request goes on, and the second holder tries again after each step. So no result depends on time.
+/// Pauses a request at one point under a lock, and lets a second holder of that lock read. If the second holder would have to wait, the request continues,
+/// and the second holder retries after each step. No result therefore depends on timing.
 /// </summary>
 /// <remarks>
-/// A lock protects the writes up to the end of its request, or of the transaction around that. The rows at that end must be those that the
-/// second holder has read.
+/// A lock protects the writes until its request, or the transaction around it, completes. At that point, the rows must equal those that the second holder has
+/// read.
 /// </remarks>
-/// <param name="at">The chance that is taken. Each moment has one chance for each lock that protects it. Null only counts the chances.</param>
+/// <param name="at">
+/// The index of the pause point to use. Each moment has one point for each lock that protects it. If null, the points are only counted.
+/// </param>
 /// <param name="secondHolder">The holder in the other process.</param>
 internal sealed class Pause(int? at, SecondHolder secondHolder)
 {
@@ -19,7 +21,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
 
     public int Chances { get; private set; }
 
-    /// <summary>The moment and the lock, in words.</summary>
+    /// <summary>Gets a description of the pause point and its lock.</summary>
     public string? Moment { get; private set; }
 
     /// <summary>Whether the second holder has read while the request was still under the lock.</summary>
@@ -43,7 +45,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         }
         catch when (ownsTransaction && _transactions > 0)
         {
-            // The savepoint of the handler takes its guards with it, and the earlier writes of the transaction may still be committed.
+            // The rollback to the handler's savepoint undoes its guards, and the transaction's earlier writes can still be committed.
             _holds.Clear();
             _taken = null;
             throw;
@@ -124,7 +126,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
 
         public int Requests { get; set; }
 
-        /// <summary>Without a command under the lock, a commit has only writes from before it.</summary>
+        /// <summary>Gets or sets whether a command was sent under the lock. If not, a commit contains only writes from before the lock.</summary>
         public bool HasSentCommand { get; set; }
     }
 }

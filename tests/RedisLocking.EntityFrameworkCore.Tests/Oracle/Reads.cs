@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The statements that write nothing.</summary>
+/// <summary>Defines the operations that don't write.</summary>
 internal static class Reads
 {
     public static Operation Load { get; } = new("item# = db.Items.SingleOrDefault~(#)", async call => await call.LoadAsync(call.Db.Items));

@@ -22,24 +22,26 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
 
     public Dictionary<int, Item?> Variables { get; } = [];
 
-    /// <summary>The innermost transaction that the handler has begun itself.</summary>
+    /// <summary>Gets or sets the innermost transaction that the handler has begun.</summary>
     public IDbContextTransaction? Transaction { get; set; }
 
     public static bool IsInScope => System.Transactions.Transaction.Current is not null;
 
-    /// <summary>Null in a pool, where EF counts an open that an earlier user has not closed.</summary>
+    /// <summary>
+    /// Gets the state of the connection. It's null for a pooled context, where EF Core still counts an open that a previous user didn't close.
+    /// </summary>
     public ConnectionState? ConnectionState => handler.Has(Settings.PooledContexts) ? null : Db.Database.GetDbConnection().State;
 
-    /// <summary>The step whose next write fails, unless one has failed before.</summary>
+    /// <summary>Gets or sets the step whose next write fails, unless it has already failed once.</summary>
     public Step? FailingStep { get; set; }
 
-    /// <summary>The outermost locks that were requested so far.</summary>
+    /// <summary>Gets the number of outermost locks that have been requested.</summary>
     public int OuterLocks { get; private set; }
 
     /// <summary>The exception of a <c>[Fenced]</c> request that is not nested.</summary>
     public Exception? FencedFailure { get; private set; }
 
-    /// <summary>Whether the remaining steps are left out. The open blocks still end, so a transaction around the lock tries to commit.</summary>
+    /// <summary>Gets or sets whether the remaining steps are skipped. Open blocks still complete, so a transaction around the lock tries to commit.</summary>
     public bool IsCut { get; set; }
 
     /// <summary>The rows after a <c>[Fenced]</c> handler has committed through the driver.</summary>

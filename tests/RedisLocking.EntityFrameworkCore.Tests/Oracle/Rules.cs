@@ -2,19 +2,22 @@ using System.Data.Common;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>What must hold for every handler, alone and with a second holder.</summary>
+/// <summary>Checks the invariants of every handler, alone and with a second holder.</summary>
 internal sealed class Rules(Runner runner)
 {
-    /// <summary>How many <c>[Fenced]</c> handlers have committed. A product that refuses everything would pass the rules.</summary>
+    /// <summary>
+    /// Gets the number of <c>[Fenced]</c> handlers that have committed. An implementation that rejects everything would otherwise pass the rules.
+    /// </summary>
     public int FencedCommits { get; private set; }
 
     /// <summary>How many paused holders have failed because a second holder had read.</summary>
     public int Refusals { get; private set; }
 
+    /// <summary>Returns the first rule that the handler violates, or null.</summary>
     /// <param name="plain">The run of the handler with plain EF Core.</param>
     /// <param name="handler">The handler.</param>
-    /// <param name="fencing">The way that is checked.</param>
-    /// <param name="seed">Chooses the moment of the pause. Null tries every moment.</param>
+    /// <param name="fencing">The kind of fence to check.</param>
+    /// <param name="seed">Selects the pause point. If null, every point is tried.</param>
     public async Task<Finding?> CheckAsync(Run plain, Handler handler, Fencing fencing, int? seed)
     {
         var alone = await runner.RunAsync(handler, new Way(fencing));
@@ -40,11 +43,11 @@ internal sealed class Rules(Runner runner)
         return null;
     }
 
-    // A snapshot that is older than the second holder fails with SQLSTATE 40001, as docs/fencing.md says under "Isolation levels".
+    // A snapshot that is older than the second holder fails with SQLSTATE 40001. See "Isolation levels" in docs/fencing.md.
     private static bool ReportsLoss(Exception? failure) =>
         failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
 
-    // So does one that is older than the claim of the request's own second context. If that context holds the row, the failure is a timeout.
+    // A snapshot also fails if the request's own second context has recorded the token since. If that context has locked the row, the failure is a timeout.
     private static bool FailsByOldSnapshot(Run alone) => alone.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead)
         && alone.Outcomes.SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext).SelectMany(outcome => Outcome.Causes(outcome.Failure))
             .Any(cause => cause is DbException { SqlState: "40001" or "55P03" });

@@ -1,15 +1,15 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>What a request has seen and left.</summary>
-/// <param name="Request">The request, whose scope has ended.</param>
-/// <param name="Failure">The exception that has ended it.</param>
+/// <summary>Represents what a request has observed and what it has left behind.</summary>
+/// <param name="Request">The request, whose scope is disposed.</param>
+/// <param name="Failure">The exception that terminated the request, if any.</param>
 /// <param name="Rows">The committed rows after it.</param>
 /// <param name="HeldLocks">The locks that it has not released.</param>
 internal sealed record Run(Request Request, Exception? Failure, string Rows, IReadOnlyList<LockName> HeldLocks)
 {
     public List<Outcome> Outcomes => Request.Outcomes;
 
-    /// <summary>The first outcome that is not the expected one. It is null if there is none, or if either run is the start of the other.</summary>
+    /// <summary>Returns the first outcome that differs from the expected run. Returns null if there is none, or if one run is a prefix of the other.</summary>
     public (Outcome Actual, Outcome Expected)? FirstDifference(Run expected, Func<Step, bool>? mayDiffer = null) => Outcomes.Zip(expected.Outcomes)
         .Where(pair => !pair.First.IsLike(pair.Second, comparesValues: mayDiffer?.Invoke(pair.First.Step) != true))
         .Select(pair => ((Outcome, Outcome)?)pair)
@@ -28,7 +28,7 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
     public static string? CompareRows(string expected, string actual) => expected == actual ? null : $"expected rows: {expected}\nactual rows:   {actual}";
 }
 
-/// <summary>How a step has ended. A block ends after its body.</summary>
+/// <summary>Represents the result of a step. A block completes after its body.</summary>
 internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
 {
     /// <summary>The items that a run with <c>[Fenced]</c> tracked before the step.</summary>
@@ -48,7 +48,7 @@ internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
     public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Describe(Failure)}")}";
 }
 
-/// <summary>A handler that breaks a rule.</summary>
+/// <summary>Represents a handler that violates a rule.</summary>
 internal sealed record Finding(Handler Handler, Fencing Fencing, string Rule, string Evidence)
 {
     public override string ToString() => $"{Fencing}: {Rule}\n{Handler}{Evidence}\n";

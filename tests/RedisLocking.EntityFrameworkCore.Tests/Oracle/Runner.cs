@@ -2,7 +2,7 @@ using System.Data.Common;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>Runs handlers one after the other, each from the same rows.</summary>
+/// <summary>Runs handlers sequentially, each starting from the same rows.</summary>
 internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
 {
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -13,9 +13,10 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
     public static async Task<Runner> StartAsync(Databases databases, Provider provider) =>
         new(await Shop.CreateAsync(databases, provider), await Shop.CreateAsync(databases, provider));
 
+    /// <summary>Runs a handler once.</summary>
     /// <param name="handler">The handler.</param>
-    /// <param name="way">How it runs.</param>
-    /// <param name="pauseAt">The chance at which a second holder comes. Null runs it alone.</param>
+    /// <param name="way">The kind of fence to run it with.</param>
+    /// <param name="pauseAt">The pause point at which a second holder arrives, or null to run the handler alone.</param>
     public async Task<Run> RunAsync(Handler handler, Way way, int? pauseAt = null)
     {
         var shop = handler.Has(Settings.DatabaseOfTenant) ? tenant : main;

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The next holder of a lock. It has other locks with greater tokens, so the first holder never learns of its loss.</summary>
+/// <summary>Simulates the next holder of a lock. It uses a separate lock provider with higher tokens, so the first holder never detects its loss.</summary>
 /// <param name="application">The services of its process.</param>
 /// <param name="fencing">How it is fenced.</param>
 /// <param name="shop">The database of the first holder.</param>

@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>A database with the oracle's tables, and a connection to it that no request knows.</summary>
+/// <summary>Represents a database with the oracle's tables, and a connection to it that no request uses.</summary>
 internal sealed class Shop : IAsyncDisposable
 {
     private const string Start = """
@@ -20,7 +20,7 @@ internal sealed class Shop : IAsyncDisposable
         VALUES ('lock1', 1, 'old', '2020-01-01'), ('lock2', 1, 'old', '2020-01-01'), ('lock3', 1, 'old', '2020-01-01');
         """;
 
-    // The keys of sales are left out, because a sequence is not rolled back.
+    // The keys of sales are omitted, because a sequence isn't rolled back.
     private const string Rows = "SELECT * FROM items ORDER BY id; SELECT item_id, amount FROM sales ORDER BY 1, 2; SELECT * FROM sellers ORDER BY id";
 
     private readonly DbConnection _connection;
@@ -38,7 +38,7 @@ internal sealed class Shop : IAsyncDisposable
 
     public static async Task<Shop> CreateAsync(Databases databases, Provider provider)
     {
-        // Nothing else runs during a request, so a request that waits for a lock waits for itself. One second is the least timeout of SQLite.
+        // Nothing else runs during a request, so a request that waits for a database lock has deadlocked. One second is SQLite's minimum timeout.
         var database = await databases.NewAsync(provider);
         var timeout = provider switch { Provider.Sqlite => ";Default Timeout=1", Provider.PostgreSql => ";Options=-c lock_timeout=1000", _ => "" };
         var shop = new Shop(database with { ConnectionString = database.ConnectionString + timeout });
@@ -76,7 +76,7 @@ internal sealed class Shop : IAsyncDisposable
         return text.ToString();
     }
 
-    /// <summary>Whether SQLite has an open transaction that writes. Its driver would wait for that, so the library is asked directly.</summary>
+    /// <summary>Returns whether SQLite has an open write transaction. The driver would wait for it, so the native library is called directly.</summary>
     public bool HasSqliteWriter() => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
 
     public async ValueTask DisposeAsync()

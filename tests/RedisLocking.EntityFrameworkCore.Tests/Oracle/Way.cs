@@ -15,7 +15,7 @@ internal enum Fencing
     OwnTransactions,
 }
 
-/// <summary>How a request runs its locked steps and begins its transactions.</summary>
+/// <summary>Determines how a request runs its locked steps and begins its transactions.</summary>
 internal class Way(Fencing fencing)
 {
     public Fencing Fencing => fencing;
@@ -50,7 +50,10 @@ internal class Way(Fencing fencing)
     private sealed record FencedRequest(int Number);
 }
 
-/// <summary>Plain EF Core, with the one difference that <c>GuardOwnTransactions</c> makes alone. It shows if the application undoes a change later.</summary>
+/// <summary>
+/// Models plain EF Core plus the only difference that <c>GuardOwnTransactions</c> makes without a second holder: change detection runs when a locked request
+/// completes. That matters if the application undoes a change later.
+/// </summary>
 internal sealed class DetectsAtEndOfLock() : Way(Fencing.None)
 {
     public override async Task LockAsync(Call call, bool isNested)

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The statements that write to the database, or fail.</summary>
+/// <summary>Defines the operations that write to the database or fail.</summary>
 internal static class Writes
 {
     private const string BuySql = "UPDATE items SET stock = stock - 1 WHERE id = ";
@@ -15,7 +15,7 @@ internal static class Writes
 
     public static Operation Beside { get; } = new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyBesideAsync);
 
-    /// <summary>The writes that pass the change tracker.</summary>
+    /// <summary>Gets the writes that bypass the change tracker.</summary>
     public static Operation[] Direct { get; } =
     [
         Buy,
@@ -63,7 +63,7 @@ internal static class Writes
         call.EitherAsync(() => rows.ExecuteUpdate(set => set.SetProperty(property, value)),
             () => rows.ExecuteUpdateAsync(set => set.SetProperty(property, value)));
 
-    // Outside of a transaction, no way of fencing sees a command that EF Core does not send.
+    // Outside of a transaction, no fence sees a command that bypasses EF Core.
     private static async Task<object?> BuyWithoutEfAsync(Call call)
     {
         if (call.Request.Transaction is not { } transaction)
@@ -86,7 +86,7 @@ internal static class Writes
         return await BuyAsync(call, second);
     }
 
-    // Beside an open transaction, plain EF Core would wait for that transaction.
+    // While another transaction is open, plain EF Core would wait for it.
     private static async Task<object?> BuyBesideAsync(Call call)
     {
         if (call.Request.Transaction is not null || Request.IsInScope)

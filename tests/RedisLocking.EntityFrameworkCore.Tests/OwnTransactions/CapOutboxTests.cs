@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>The outbox of CAP writes its message through the driver's transaction, and sends it after the commit.</summary>
+/// <summary>Tests the CAP outbox, which writes its message through the underlying transaction and sends it after the commit.</summary>
 [Tier.System]
 public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>An endpoint with only <c>[Locked]</c> is fenced, and its status decides nothing about its writes.</summary>
+/// <summary>Verifies that an endpoint with only <c>[Locked]</c> is fenced, and that its status code doesn't affect its writes.</summary>
 [Tier.Unit]
 public sealed class EndpointTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {

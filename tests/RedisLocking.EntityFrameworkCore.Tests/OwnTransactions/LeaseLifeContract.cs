@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>A lease lasts as long as the work that needs it and no longer, and its loss alone refuses nothing.</summary>
+/// <summary>Verifies that a lease is held exactly as long as its work needs it, and that losing it doesn't in itself reject a write.</summary>
 public abstract class LeaseLifeContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     [Fact]

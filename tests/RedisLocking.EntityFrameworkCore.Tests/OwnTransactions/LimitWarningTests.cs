@@ -4,7 +4,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>Each limit of the fence is reported once, and the remedy that its warning names ends it.</summary>
+/// <summary>Verifies that each limit of the fence is logged once, and that the remedy in its warning resolves it.</summary>
 [Tier.System]
 public sealed class LimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {

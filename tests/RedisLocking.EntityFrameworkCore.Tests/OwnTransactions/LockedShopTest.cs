@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>A test of an application whose locked messages have no <c>[Fenced]</c>.</summary>
+/// <summary>The base class for tests of an application whose locked messages don't have <c>[Fenced]</c>.</summary>
 public abstract class LockedShopTest(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     private readonly LockLeaseAccessor _flow = new();
@@ -17,7 +17,7 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected ILockLease Held => _flow.Lease!;
 
-    /// <summary>The lease of a holder that comes while this process is paused.</summary>
+    /// <summary>Gets the lease of a newer holder that acquires the lock while this process is paused.</summary>
     protected FakeLease Later => new(Held.Name, Held.FencingToken.Value + 1);
 
     protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null) => Scope = Own(Build(new ServiceCollection()

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>With <c>GuardOwnTransactions</c>, a write under a lock is committed as before, unless a later holder has come.</summary>
+/// <summary>Verifies that with <c>GuardOwnTransactions</c>, a write under a lock commits normally unless a newer holder has recorded its token.</summary>
 public abstract class LockedWriteContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     public static TheoryData<string, bool> Ways => new MatrixTheoryData<string, bool>(
@@ -168,7 +168,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
 
         await StockShouldBeAsync(97);
         Log.Count("saves a Product that was loaded before its lock").ShouldBe(1);
-        Log.Count("under a reader's lock").ShouldBe(1);
+        Log.Count("under a read lock").ShouldBe(1);
         Log.Count("controls a transaction").ShouldBe(1);
     }
 

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>What the statements of the fence must not change on PostgreSQL, and the places where a claim can be missing.</summary>
+/// <summary>Tests PostgreSQL behavior that the fence must not change, and the situations in which a recorded token can be missing.</summary>
 [Tier.System]
 public sealed class PostgreSqlAloneTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {
@@ -136,7 +136,7 @@ public sealed class PostgreSqlAloneTests(Databases databases) : LockedShopTest(d
 
             var refusal = await Should.ThrowAsync<LockLostException>(
                 async () => await (usesSqlFence ? fence.GuardAsync(other, Held) : BuyInBulkAsync(NewContext())));
-            refusal.Message.ShouldContain("the database has ended the connection");
+            refusal.Message.ShouldContain("the database terminated the connection");
         });
 
         await StockShouldBeAsync(100);

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>Raw SQL gets a transaction if it may write, and works as before if it cannot have one.</summary>
+/// <summary>Verifies that raw SQL gets a transaction if it might write, and still works if it can't have one.</summary>
 [Tier.Unit]
 public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>Which contexts the end of a request may ask for, and which of them keep its lock.</summary>
+/// <summary>Tests which contexts are resolved when a request completes, and which of them defer the release of its lock.</summary>
 [Tier.Unit]
 public sealed class ScopeContextTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {

@@ -2,7 +2,7 @@ using System.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>What needs several writers at once, or a <see cref="TransactionScope"/>.</summary>
+/// <summary>Tests the cases that need concurrent writers or a <see cref="TransactionScope"/>.</summary>
 public abstract class ServerLockedWriteContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     [Fact]

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>The limits that <see cref="LimitWarningTests"/> cannot show on PostgreSQL, or that need no server.</summary>
+/// <summary>Tests the limits that <see cref="LimitWarningTests"/> can't reproduce on PostgreSQL, or that need no database server.</summary>
 [Tier.Unit]
 public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>Work that EF does not see: commands on the connection, as Dapper sends them, and a change tracker that was cleared.</summary>
+/// <summary>Tests work that EF Core can't observe: commands on the connection, as Dapper sends them, and a change tracker that was cleared.</summary>
 [Tier.System]
 public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
-/// <summary>The transaction manager of another library.</summary>
+/// <summary>Simulates the transaction manager of another library.</summary>
 internal sealed class OtherManager : IDbContextTransactionManager
 {
     public IDbContextTransaction? CurrentTransaction => null;

@@ -97,7 +97,7 @@ public sealed class SetUpTests
     [Fact]
     public void Another_transaction_manager_is_named() => Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
         .AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany().ReplaceService<IDbContextTransactionManager, OtherManager>()))
-            .ShouldContain("put in OtherManager");
+            .ShouldContain("has registered OtherManager");
 
     [Fact]
     public void A_transaction_manager_of_an_earlier_extension_is_reported()
@@ -116,7 +116,8 @@ public sealed class SetUpTests
     [Fact]
     public void A_context_that_needs_a_request_does_not_stop_the_start()
     {
-        using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(_ => throw new InvalidOperationException("No tenant.")).BuildServiceProvider();
+        using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(_ => throw new InvalidOperationException("No tenant."))
+            .BuildServiceProvider();
 
         Should.NotThrow(() => Fenced.CheckSetUp(services));
     }

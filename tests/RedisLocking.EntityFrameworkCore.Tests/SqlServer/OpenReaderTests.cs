@@ -2,7 +2,7 @@ using Microsoft.Data.SqlClient;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
-/// <summary>With multiple active result sets, a loop over a query can write. But no transaction can begin there (error 3988).</summary>
+/// <summary>With multiple active result sets, a loop over a query can write, but it can't begin a transaction (error 3988).</summary>
 [Trait("Category", "Databases")]
 [Tier.System]
 public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(databases)
@@ -65,7 +65,7 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
             await body(product);
     }
 
-    // EF Core saves one row without a transaction.
+    // EF Core saves a single row without a transaction.
     private Task WriteAsync(string way, Product product)
     {
         if (way == "bulk")

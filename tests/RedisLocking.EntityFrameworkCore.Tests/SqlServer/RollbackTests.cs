@@ -4,8 +4,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
 /// <summary>
-/// The usual <c>catch { Rollback(); throw; }</c> keeps its exception. SqlClient refuses the rollback of a transaction that has ended, except
-/// for the first one after the server has rolled back.
+/// Verifies that the common <c>catch { Rollback(); throw; }</c> pattern preserves its exception. SqlClient throws on the rollback of a transaction that has
+/// ended, except for the first rollback after SQL Server has rolled it back.
 /// </summary>
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -66,7 +66,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
         await purchaseOfRival.WithPatience();
         await ofRival.CommitAsync();
 
-        // EF Core wraps an error that a retry could cure.
+        // EF Core wraps transient errors.
         failure.GetBaseException().ShouldBeOfType<SqlException>().Number.ShouldBe(Deadlock);
         await StockShouldBeAsync(99);
 

@@ -2,13 +2,13 @@ using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
-/// <summary>A test of <c>GuardOwnTransactions</c> for a case that only SQL Server has.</summary>
+/// <summary>The base class for tests of <c>GuardOwnTransactions</c> that are specific to SQL Server.</summary>
 public abstract class SqlServerShopTest(Databases databases) : LockedShopTest(databases, Provider.SqlServer)
 {
-    /// <summary>How often the log says that a lease was checked before some SQL, but not together with its writes.</summary>
+    /// <summary>Gets the number of warnings that a lease was checked before some SQL, but not together with its writes.</summary>
     protected int UnguardedSqlWarnings => Log.CountEvent(105);
 
-    /// <summary>Lets a later holder claim the lock. It touches no product, so it waits for no write of the test.</summary>
+    /// <summary>Records the token of a newer holder. It doesn't access any product, so it doesn't wait for the test's writes.</summary>
     protected async Task OvertakeAsync(ILockLease later)
     {
         await using var db = Database.NewShop();

@@ -1,11 +1,11 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
-/// <summary>Procedures and blocks do under a lock what they do without one, and are refused after a later holder.</summary>
+/// <summary>Verifies that T-SQL procedures and blocks behave the same under a lock, and are rejected after a newer holder.</summary>
 [Trait("Category", "Databases")]
 [Tier.System]
 public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(databases)
 {
-    // Inside another transaction, this rollback would end that one too, and the call would fail with error 266.
+    // Inside another transaction, this rollback would also end the outer one, and the call would fail with error 266.
     internal const string Procedure =
         """
         CREATE OR ALTER PROCEDURE buy @id int, @count int AS
@@ -16,7 +16,7 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
         END
         """;
 
-    /// <summary>Each buys only if it runs in a transaction.</summary>
+    /// <summary>Gets blocks that decrement the stock only if they run in a transaction.</summary>
     public static TheoryData<string> Blocks =>
     [
         "BEGIN TRY IF @@TRANCOUNT > 0 UPDATE products SET stock = stock - 1 WHERE id = @p0; END TRY BEGIN CATCH THROW; END CATCH",

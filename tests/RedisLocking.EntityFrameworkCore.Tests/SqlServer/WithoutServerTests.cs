@@ -4,7 +4,7 @@ using RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
-/// <summary>What can be checked of the tests for SQL Server without a server.</summary>
+/// <summary>Validates the SQL Server tests as far as possible without a database server.</summary>
 [Tier.Unit]
 public sealed class WithoutServerTests
 {

@@ -14,7 +14,7 @@ public enum Provider
     SqlServer,
 }
 
-/// <summary>The servers of the tests. Each starts when it is first needed, except SQL Server, which the user provides.</summary>
+/// <summary>Provides the database servers for the tests. Each starts on first use, except SQL Server, which the user provides.</summary>
 public sealed class Databases : IAsyncDisposable
 {
     private readonly Lazy<Task<PostgresServer>> _postgres = new(PostgresServer.StartAsync);
@@ -23,7 +23,7 @@ public sealed class Databases : IAsyncDisposable
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("redis-locking-ef-");
     private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _ofClass = [];
 
-    /// <summary>Names a database that does not exist yet.</summary>
+    /// <summary>Returns the settings for a database that doesn't exist yet.</summary>
     public async Task<TestDatabase> NewAsync(Provider provider)
     {
         RunningTest.Needs(provider == Provider.Sqlite ? TestTier.Unit : TestTier.System, "uses a database server");
@@ -39,7 +39,7 @@ public sealed class Databases : IAsyncDisposable
         };
     }
 
-    /// <summary>The database of a test class, with the tables of a context. The tests of a class run one after the other.</summary>
+    /// <summary>Returns the database of a test class, with the tables of a context. The tests of a class run sequentially.</summary>
     public Task<TestDatabase> OfClassAsync(Provider provider, Type testClass, Func<TestDatabase, DbContext> create) => _ofClass.GetOrAdd(testClass, async _ =>
     {
         var database = await NewAsync(provider);

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
-/// <summary>The lease of a holder that never learns of its loss, as in a paused process.</summary>
+/// <summary>Simulates the lease of a holder that never detects its loss, as in a paused process.</summary>
 public sealed record FakeLease(LockName Name, long Token = 1, TimeSpan? Ttl = null) : ILockLease
 {
     public string LeaseId => $"lease {Token}";

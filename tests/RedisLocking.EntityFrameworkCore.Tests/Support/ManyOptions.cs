@@ -4,7 +4,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
 internal static class ManyOptions
 {
-    /// <summary>EF throws when a process builds its services for more than twenty kinds of options, as these tests do together.</summary>
+    /// <summary>Suppresses the error that EF Core raises when a process builds services for more than twenty option sets, as these tests do in total.</summary>
     public static TBuilder AmongMany<TBuilder>(this TBuilder options)
         where TBuilder : DbContextOptionsBuilder
     {

@@ -3,13 +3,15 @@ using Microsoft.Data.SqlClient;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
-/// <summary>The SQL Server that <c>SQLSERVER_CONNECTION_STRING</c> names. It outlives the tests, so their databases are dropped at the end.</summary>
+/// <summary>Represents the SQL Server in <c>SQLSERVER_CONNECTION_STRING</c>. It outlives the tests, so their databases are dropped at the end.</summary>
 internal sealed class ProvidedSqlServer : IAsyncDisposable
 {
     private readonly string _server = Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
     private readonly ConcurrentQueue<string> _reserved = [];
 
-    /// <summary>Ends a session and waits for that, because <c>KILL</c> returns at once. The next connection may get the same session id.</summary>
+    /// <summary>
+    /// Returns SQL that kills a session and waits for it to exit, because <c>KILL</c> returns immediately. The next connection can get the same session ID.
+    /// </summary>
     public static string Kill(short session) =>
         $"""
         DECLARE @connection uniqueidentifier = (SELECT TOP (1) connection_id FROM sys.dm_exec_connections WHERE session_id = {session});
@@ -21,8 +23,8 @@ internal sealed class ProvidedSqlServer : IAsyncDisposable
         $"IF DB_ID(N'{name}') IS NOT NULL BEGIN ALTER DATABASE {name} SET SINGLE_USER WITH ROLLBACK IMMEDIATE; DROP DATABASE {name}; END";
 
     /// <summary>
-    /// Returns the connection string of a database that EF Core is to create. EF Core turns on <c>READ_COMMITTED_SNAPSHOT</c>, so a test can
-    /// read beside an open transaction.
+    /// Returns the connection string of a database for EF Core to create. EF Core turns on <c>READ_COMMITTED_SNAPSHOT</c>, so a test can read while another
+    /// transaction is open.
     /// </summary>
     public string Reserve(string name)
     {

@@ -2,7 +2,7 @@ using Microsoft.Data.SqlClient;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
-/// <summary>A test with a product of its own, whose stock is 100, and an application that has called <c>AddFencing</c>.</summary>
+/// <summary>The base class for tests with a dedicated product, whose stock is 100, and an application that has called <c>AddFencing</c>.</summary>
 public abstract class ShopTest(Databases databases, Provider provider) : IAsyncLifetime
 {
     private static int _lastId;
@@ -29,7 +29,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
         Database = await databases.OfClassAsync(provider, GetType(), database => database.NewShop());
         await using var db = Database.NewShop();
 
-        // A pooled connection of SqlClient keeps the isolation level of an earlier test. A read would then wait for an open transaction.
+        // A pooled SqlClient connection retains the isolation level of a previous test. A read would then wait for an open transaction.
         if (db.Database.GetDbConnection() is SqlConnection pooled)
             SqlConnection.ClearPool(pooled);
         db.Add(new Product { Id = Id, Stock = 100 });
@@ -55,9 +55,10 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     protected ServiceProvider Build(IServiceCollection services) => Own(services.BuildServiceProvider(validateScopes: true));
 
     protected IServiceProvider NewScope(Action<DbContextFencingOptions>? configure = null, TestDatabase? database = null) =>
-        Own(Build(new ServiceCollection().AddLogging().AddDbContextFactory<ShopDb>((database ?? Database).Configure).AddFencing<ShopDb>(configure)).CreateAsyncScope()).ServiceProvider;
+        Own(Build(new ServiceCollection().AddLogging().AddDbContextFactory<ShopDb>((database ?? Database).Configure).AddFencing<ShopDb>(configure))
+            .CreateAsyncScope()).ServiceProvider;
 
-    /// <summary>Does what an adapter does: guards, calls the handler, and commits.</summary>
+    /// <summary>Guards the transaction, calls the handler, and commits, as an adapter would.</summary>
     protected Task RunAsync(Func<IFencedTransaction, Task> handler, ILockLease? lease = null, IServiceProvider? scope = null) =>
         Fenced.RunAsync(scope ?? Scope, async transaction =>
         {
@@ -78,7 +79,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     protected Task BuyInSqlAsync(ShopDb db) => db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock - 1 WHERE id = {Id}");
 
-    /// <summary>A purchase by another process.</summary>
+    /// <summary>Simulates a purchase by another process.</summary>
     protected async Task BuyElsewhereAsync(ILockLease lease)
     {
         await using var db = Database.NewShop();
@@ -88,7 +89,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
         await transaction.CommitAsync();
     }
 
-    /// <summary>Tries each way to write, as code does that has swallowed an exception.</summary>
+    /// <summary>Asserts that every kind of write fails, as if the code had swallowed an exception and continued.</summary>
     protected async Task ShouldRefuseWritesAsync(ShopDb db)
     {
         await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(db));
@@ -105,5 +106,6 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
         (await db.Products.FindAsync(Id))!.Stock.ShouldBe(stock);
     }
 
-    protected static async Task ShouldRefuseAsync(Func<Task> act, string reason) => (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
+    protected static async Task ShouldRefuseAsync(Func<Task> act, string reason) =>
+        (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
 }

@@ -10,7 +10,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
     /// <summary>The statement that begins a transaction. In T-SQL, <c>BEGIN</c> alone opens a block.</summary>
     public string Begin => Provider == Provider.SqlServer ? "BEGIN TRANSACTION" : "BEGIN";
 
-    /// <summary>Whether contexts get a strategy that retries every failure.</summary>
+    /// <summary>Gets whether contexts use an execution strategy that retries every failure.</summary>
     public bool Retries { get; init; }
 
     public void Configure(DbContextOptionsBuilder options)
@@ -19,7 +19,8 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         _ = Provider switch
         {
             Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => Retry(npgsql.ExecutionStrategy)),
-            Provider.MySqlConnector => options.UseMySql(ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => Retry(mySql.ExecutionStrategy)),
+            Provider.MySqlConnector =>
+                options.UseMySql(ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => Retry(mySql.ExecutionStrategy)),
             Provider.MySqlData => options.UseMySQL(ConnectionString, mySql => Retry(mySql.ExecutionStrategy)),
             Provider.SqlServer => options.UseSqlServer(ConnectionString, sqlServer => Retry(sqlServer.ExecutionStrategy)),
             _ => options.UseSqlite(ConnectionString, sqlite => Retry(sqlite.ExecutionStrategy)),
@@ -34,10 +35,10 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         return options;
     }
 
-    /// <summary>A context as <c>new</c> creates it, which fencing has not configured.</summary>
+    /// <summary>Creates a context with <c>new</c>, without any fencing configuration.</summary>
     public ShopDb NewShop() => new(Options<ShopDb>().Options);
 
-    /// <summary>Ends the connection of a context from outside, as a restart of the server would.</summary>
+    /// <summary>Terminates the connection of a context from outside, as a database restart would.</summary>
     public async Task BreakAsync(DbContext victim)
     {
         if (Provider == Provider.Sqlite)
@@ -57,7 +58,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         await ScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
     }
 
-    /// <summary>Runs a statement on the connection of a context, as Dapper would: EF does not see it.</summary>
+    /// <summary>Runs a statement directly on the connection of a context, as Dapper would, so that EF Core doesn't see it.</summary>
     public static async Task<object?> ScalarAsync(DbContext db, string sql)
     {
         await db.Database.OpenConnectionAsync();
@@ -75,7 +76,8 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
     public static DbCommand Command(DbContext db, string sql)
     {
         var command = db.Database.GetDbConnection().CreateCommand();
-        (command.Transaction, command.CommandText) = (db.Database.CurrentTransaction?.GetDbTransaction(), sql);
+        command.Transaction = db.Database.CurrentTransaction?.GetDbTransaction();
+        command.CommandText = sql;
         return command;
     }
 

@@ -3,7 +3,7 @@ using Microsoft.SqlServer.TransactSql.ScriptDom;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Tables;
 
-/// <summary>What can be checked of SQL Server without a server.</summary>
+/// <summary>Validates the SQL Server tables without a database server.</summary>
 [Tier.System]
 public sealed class SqlServerTableTests
 {
@@ -12,12 +12,14 @@ public sealed class SqlServerTableTests
     {
         using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().AmongMany().UseFencing().Options);
         using var source = SqlClientFactory.Instance.CreateDataSource("");
-        var scripts = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript + new SqlAnswerStore(source, SqlFenceDialect.SqlServer).CreateTableScript;
+        var scripts = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript + new SqlAnswerStore(source, SqlFenceDialect.SqlServer)
+            .CreateTableScript;
 
         var columns = ColumnsIn(scripts);
 
         columns.Count.ShouldBe(9);
-        ColumnsIn(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal)).ShouldBe(columns, ignoreOrder: true);
+        ColumnsIn(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal))
+            .ShouldBe(columns, ignoreOrder: true);
     }
 
     private static List<string> ColumnsIn(string script)
@@ -34,7 +36,8 @@ public sealed class SqlServerTableTests
 
         public override void Visit(CreateTableStatement node)
         {
-            var keys = node.Definition.TableConstraints.OfType<UniqueConstraintDefinition>().SelectMany(key => key.Columns).Select(key => key.Column.MultiPartIdentifier[0].Value);
+            var keys = node.Definition.TableConstraints.OfType<UniqueConstraintDefinition>().SelectMany(key => key.Columns)
+                .Select(key => key.Column.MultiPartIdentifier[0].Value);
             foreach (var column in node.Definition.ColumnDefinitions)
             {
                 var (name, type) = (column.ColumnIdentifier.Value, (SqlDataTypeReference)column.DataType);

@@ -110,7 +110,7 @@ public sealed class Result
     public int Stock { get; set; }
 }
 
-/// <summary>Reports its changes as a change-tracking proxy does, so EF keeps no original values.</summary>
+/// <summary>Raises change notifications as a change-tracking proxy does, so EF Core retains no original values.</summary>
 public sealed class Counter : INotifyPropertyChanging, INotifyPropertyChanged
 {
     private int _id;

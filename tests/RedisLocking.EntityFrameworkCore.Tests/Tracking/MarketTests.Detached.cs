@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-// Rows that are deleted, hidden by a filter, or in no table.
+// Tests for rows that are deleted, hidden by a query filter, or not mapped to a table.
 public abstract partial class MarketTests
 {
     private static readonly Dictionary<string, Action<MarketDb, Offer>> Uses = new()

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-// The rows of one type are read together. The counts leave out the statement of the fence, which EF does not send.
+// The rows of one type are read together. The counts exclude the fence's statement, which EF Core doesn't send.
 public abstract partial class MarketTests
 {
     [Fact]
@@ -80,7 +80,7 @@ public abstract partial class MarketTests
     public async Task A_key_that_only_the_database_takes_for_equal_is_not_deleted()
     {
         if (provider == Provider.PostgreSql)
-            return; // Its default collation tells the cases apart.
+            return; // Its default collation is case-sensitive.
 
         await ElsewhereAsync(db => db.AddRange(new Keyed<string> { Id = "left", Number = 1 }, new Keyed<string> { Id = "right", Number = 2 }));
         Keyed<string>[] rows = [new() { Id = "LEFT" }, new() { Id = "RIGHT" }];

@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-// Changes that EF has not seen when a guard reloads.
+// Tests for changes that EF Core hasn't detected when a guard reloads.
 public abstract partial class MarketTests
 {
     [Theory]

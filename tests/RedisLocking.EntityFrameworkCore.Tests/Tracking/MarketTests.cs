@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-/// <summary>A request that meets no other holder ends as on plain EF Core. No reload drops or hides a change in silence.</summary>
+/// <summary>Verifies that an uncontended request has the same result as with plain EF Core, and that no reload silently discards or hides a change.</summary>
 public abstract partial class MarketTests(Databases databases, Provider provider) : IAsyncLifetime
 {
     private readonly CommandCounter _commands = new();
@@ -71,7 +71,7 @@ public abstract partial class MarketTests(Databases databases, Provider provider
         return Task.CompletedTask;
     });
 
-    // SQLite has one writer at a time, so the change joins an open transaction. The first context cannot tell it from a commit of another one.
+    // SQLite allows only one writer, so the change joins any open transaction. To the first context, it looks like another transaction's commit.
     private async Task ElsewhereAsync(Func<MarketDb, Task> change)
     {
         await using var other = new MarketDb(Options(_database).Options);

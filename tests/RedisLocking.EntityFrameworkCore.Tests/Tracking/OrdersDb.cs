@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-/// <summary>A model with each way in which an entity can hold data.</summary>
+/// <summary>A model that uses every way in which an entity can store data.</summary>
 public sealed class OrdersDb(DbContextOptions<OrdersDb> options) : DbContext(options)
 {
     public DbSet<Order> Orders => Set<Order>();

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-// A second guard in a transaction saves the pending changes, unless they would overwrite those of another transaction.
+// A nested guard saves the pending changes, unless they would overwrite a change of another transaction.
 public abstract partial class ReloadTests
 {
     public static TheoryData<string, string> Conflicts => new()
@@ -226,7 +226,8 @@ public abstract partial class ReloadTests
     {
         await using var transaction = await BeginGuardedAsync();
         _db.ChangeTracker.Clear();
-        var order = new Order { Id = state == EntityState.Added ? new(Guid.NewGuid()) : _id, Address = new() { Number = 7 }, Document = new() { Number = 7 }, Price = new() { Number = 7 } };
+        var order = new Order { Id = state == EntityState.Added ? new(Guid.NewGuid()) : _id, Address = new() { Number = 7 }, Document = new() { Number = 7 },
+            Price = new() { Number = 7 } };
         _ = state switch { EntityState.Added => _db.Add(order), EntityState.Modified => _db.Update(order), _ => _db.Remove(order) };
 
         await _db.GuardAsync(FakeLease.New());
@@ -246,7 +247,7 @@ public abstract partial class ReloadTests
 
     private Task ChangeBehindAsync(string change) => ChangeBehindAsync((_, order) => Changes[change](order));
 
-    // SQLite has one writer at a time, so the change uses the same transaction. The first context cannot tell it from a commit of another one.
+    // SQLite allows only one writer, so the change uses the same transaction. To the first context, it looks like another transaction's commit.
     private async Task ChangeBehindAsync(Action<OrdersDb, Order> change)
     {
         await using var other = NewDb();

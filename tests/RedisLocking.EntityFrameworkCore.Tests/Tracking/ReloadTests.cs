@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-/// <summary>After a guard or a rollback, a tracked order is what a new context would load.</summary>
+/// <summary>Verifies that after a guard or a rollback, a tracked order equals what a new context would load.</summary>
 public abstract partial class ReloadTests(Databases databases, Provider provider) : IAsyncLifetime
 {
     private static readonly Dictionary<string, Action<Order>> Changes = new()
@@ -110,7 +110,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
         _db.ChangeTracker.HasChanges().ShouldBeFalse();
         _db.ChangeTracker.AutoDetectChangesEnabled = true;
 
-        // EF does not detect a new order of JSON elements.
+        // EF Core doesn't detect that JSON elements were reordered.
         if (await _db.SaveChangesAsync() > 0 || change != "JSON elements are reordered")
             await ShouldBeAsStoredAsync();
     }
@@ -128,7 +128,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
                 return saves ? await _db.SaveChangesAsync() : 0;
             });
 
-            // EF cannot find JSON elements that a save has moved forward, so the context forgets everything.
+            // EF Core can't find JSON elements that a save has moved to a lower index, so the change tracker is cleared.
             if (saves && change is "a JSON element is removed" or "a JSON element in the middle is removed")
                 _db.ChangeTracker.Entries().ShouldBeEmpty();
             else
@@ -177,7 +177,8 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     [Fact]
     public async Task A_shadow_property_is_reloaded()
     {
-        await ChangeElsewhereAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = db.Entry(order.Address!).Property("Shadow").CurrentValue = "new");
+        await ChangeElsewhereAsync(
+            (db, order) => db.Entry(order).Property("Shadow").CurrentValue = db.Entry(order.Address!).Property("Shadow").CurrentValue = "new");
 
         await GuardAsync();
 
@@ -202,7 +203,8 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     private async Task<Order> LoadAsync(OrdersDb db)
     {
-        var order = await db.Orders.Include(order => order.Customer).Include(order => order.Lines).Include(order => order.Tags).AsSplitQuery().SingleAsync(order => order.Id == _id);
+        var order = await db.Orders.Include(order => order.Customer).Include(order => order.Lines).Include(order => order.Tags).AsSplitQuery()
+            .SingleAsync(order => order.Id == _id);
         Sort(order);
         return order;
     }
@@ -230,7 +232,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
         _db.ChangeTracker.HasChanges().ShouldBeFalse(_db.ChangeTracker.DebugView.ShortView);
     }
 
-    // Rows have no order.
+    // Sort the collections, because rows have no defined order.
     private static void Sort(Order order)
     {
         order.Notes.Sort((left, right) => left.Number - right.Number);

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Cleanup;
 
-/// <summary>The hosted service that removes old fences and answers.</summary>
+/// <summary>Tests the hosted service that removes old fence rows and stored responses.</summary>
 [Tier.Unit]
 public sealed class CleanupTests
 {
@@ -25,7 +25,7 @@ public sealed class CleanupTests
 
         await host.StartAsync();
 
-        await Eventually.BecomesTrueAsync(async () => await database.CountAsync("idempotent_answers") == 0, "the answer is removed");
+        await Eventually.BecomesTrueAsync(async () => await database.CountAsync("idempotent_answers") == 0, "the response is removed");
         (await database.FencesAsync()).ShouldBe(["young 1 x"]);
         await host.StopAsync();
     }
@@ -80,7 +80,8 @@ public sealed class CleanupTests
     [Fact]
     public async Task The_start_fails_with_an_option_outside_its_range()
     {
-        using var host = Build(services => services.AddFencingCleanup((_, _, _) => Task.FromResult(0L), cleanup => cleanup.KeepFencesFor = TimeSpan.FromHours(47)));
+        using var host = Build(
+            services => services.AddFencingCleanup((_, _, _) => Task.FromResult(0L), cleanup => cleanup.KeepFencesFor = TimeSpan.FromHours(47)));
 
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => host.StartAsync())).ParamName.ShouldBe("KeepFencesFor");
     }

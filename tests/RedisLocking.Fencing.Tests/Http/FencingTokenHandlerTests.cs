@@ -124,7 +124,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
             Task.FromResult(Send(request, cancellationToken));
     }
 
-    /// <summary>As a handler that tries again does.</summary>
+    /// <summary>Sends each request twice, as a retry handler would.</summary>
     private sealed class Twice : DelegatingHandler
     {
         public Action BetweenTries { get; init; } = () => { };

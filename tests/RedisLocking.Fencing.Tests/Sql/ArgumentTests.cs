@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>What is refused before a database is asked.</summary>
+/// <summary>Tests the argument validation that occurs before the database is accessed.</summary>
 [Tier.Unit]
 public sealed class ArgumentTests
 {
@@ -43,13 +43,15 @@ public sealed class ArgumentTests
 
     [Fact]
     public void SqlAnswerStore_DialectOfOnesOwn_NamesTheBuiltInOnes() =>
-        Should.Throw<ArgumentException>(() => new SqlAnswerStore(new UnknownHost(), SqlFenceDialect.MySql with { Guard = "SELECT 1" })).Message.ShouldContain("SqlServer");
+        Should.Throw<ArgumentException>(() => new SqlAnswerStore(new UnknownHost(), SqlFenceDialect.MySql with { Guard = "SELECT 1" }))
+            .Message.ShouldContain("SqlServer");
 
     [Fact]
     public async Task A_database_whose_address_is_unknown_is_unavailable() =>
-        (await new SqlAnswerStore(new UnknownHost()).FindAsync("key").AsTask().ShouldThrowAsync<LockUnavailableException>()).InnerException.ShouldBeOfType<SocketException>();
+        (await new SqlAnswerStore(new UnknownHost()).FindAsync("key").AsTask().ShouldThrowAsync<LockUnavailableException>())
+            .InnerException.ShouldBeOfType<SocketException>();
 
-    /// <summary>Fails as Npgsql does if the name of the server cannot be resolved.</summary>
+    /// <summary>Fails as Npgsql does if the host name can't be resolved.</summary>
     private sealed class UnknownHost : DbDataSource
     {
         public override string ConnectionString => "";

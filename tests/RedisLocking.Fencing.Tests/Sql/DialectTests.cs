@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>A fence with statements of one's own: the row is locked first and compared then, as one would without <c>ON CONFLICT … WHERE</c>.</summary>
+/// <summary>Tests a custom dialect that first locks the row and then compares it, as a database without <c>ON CONFLICT … WHERE</c> would.</summary>
 [Tier.System]
 public sealed class DialectTests(PostgresServerFixture postgres)
 {

@@ -4,13 +4,13 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>
-/// The case that no lock with a TTL can prevent: a process is stopped after its last look at the clock and before its write, its
-/// lock runs out, somebody else gets it and writes, and the process goes on.
+/// Tests the case that no lock with a TTL can prevent: a process is paused after it last checked its lease and before its write. Its lock expires, another
+/// process acquires it and writes, and then the first process resumes.
 /// </summary>
 [Tier.System]
 public sealed class PausedHolderTests(PostgresServerFixture postgres)
 {
-    /// <summary>What the worker is told so that it holds the lock, or leads the election.</summary>
+    /// <summary>The worker commands that acquire the lock or win the election.</summary>
     private static readonly Func<int, string> Holds = ttl => $"acquire register:ann 60000 {ttl}", Leads = ttl => $"campaign register:ann {ttl} {ttl}";
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
         return await OutcomeAsync(stopped);
     }
 
-    // It also learns from its clock that it lost, at about the same time.
+    // The worker can also report the loss of its lease at about the same time, so that line is skipped.
     private static async Task<string> OutcomeAsync(WorkerProcess worker)
     {
         var line = await worker.NextLineAsync();

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>What holds only for PostgreSQL.</summary>
+/// <summary>Tests behavior that is specific to PostgreSQL.</summary>
 [Tier.System]
 public sealed class PostgreSqlTests(PostgresServerFixture postgres)
 {
@@ -13,7 +13,7 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
 
     private readonly NpgsqlDriver _driver = new(postgres);
 
-    // 40001 says that the fence's row changed after the transaction had begun to look, and not who was the later holder.
+    // 40001 only indicates that the fence row changed after the snapshot, and not which holder is newer.
     [Theory]
     [InlineData(IsolationLevel.RepeatableRead)]
     [InlineData(IsolationLevel.Serializable)]
@@ -76,7 +76,8 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
     {
         await using var database = await TestDatabase.CreateAsync(_driver);
         var user = $"u{Guid.NewGuid():N}";
-        await database.ExecuteAsync($"CREATE ROLE {user} LOGIN; GRANT USAGE ON SCHEMA {database.Name} TO {user}; GRANT SELECT, INSERT, UPDATE ON lock_fence TO {user}");
+        await database.ExecuteAsync(
+            $"CREATE ROLE {user} LOGIN; GRANT USAGE ON SCHEMA {database.Name} TO {user}; GRANT SELECT, INSERT, UPDATE ON lock_fence TO {user}");
         await using var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(database.ConnectionString) { Username = user }.ConnectionString);
         await connection.OpenAsync();
 
@@ -85,6 +86,7 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await database.Fence.GuardAsync(transaction, new TestLease("order:42", 1));
         await transaction.CommitAsync();
 
-        (await new SqlFence("another").EnsureTableAsync(connection).ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
+        (await new SqlFence("another").EnsureTableAsync(connection).ShouldThrowAsync<PostgresException>())
+            .SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
     }
 }

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The counts of the benchmark <c>fencing</c>.</summary>
+/// <summary>Verifies the round trip counts that the <c>fencing</c> benchmark reports.</summary>
 [Tier.System]
 public sealed class RoundTripTests(PostgresServerFixture postgres)
 {
@@ -14,8 +14,8 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
 
         var counts = await trips.CountAsync();
 
-        // A guard is one. [Fenced] also proves its transaction before the commit. An own transaction has a claim and a check,
-        // for any number of locks. Each raw query has its check, because it may write.
+        // A guard costs one round trip. [Fenced] also verifies its transaction before the commit. An application-managed transaction records the token and
+        // checks it, regardless of the number of locks. Each raw query has a separate check, because it might write.
         counts.Select(count => count.Fenced - count.Plain).ShouldBe([1, 1, 1, 2, 2, 2, 2, 11]);
     }
 }

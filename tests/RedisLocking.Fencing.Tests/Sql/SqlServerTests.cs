@@ -5,7 +5,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>What can be checked about SQL Server without one.</summary>
+/// <summary>Validates the SQL Server dialect without a database server.</summary>
 [Tier.System]
 public sealed class SqlServerTests
 {
@@ -22,7 +22,8 @@ public sealed class SqlServerTests
         [
             Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.TouchRow,
             Database.InTransaction(Database.Answers.Keep),
-            Database.Alone(Database.Answers.Begin), Database.Alone(Database.Answers.Keep), Database.Alone(Database.FindAnswer), removal.First, removal.Next, removal.Delete,
+            Database.Alone(Database.Answers.Begin), Database.Alone(Database.Answers.Keep), Database.Alone(Database.FindAnswer), removal.First, removal.Next,
+            removal.Delete,
         ];
 
         foreach (var statement in statements.Select(table.Fill))
@@ -38,7 +39,8 @@ public sealed class SqlServerTests
         var table = SqlTable.OfFences(TableName.Parse("lock_fence"), SqlFenceDialect.SqlServer);
         string[] ends = ["", " ", "  ", "\\", " \\", "\\ ", "\0", "😀", "\\#"];
         int[] lengths = [1, 383, 384, 447, 448, 449, 450, 1000];
-        var names = lengths.SelectMany(length => ends.SelectMany(end => new[] { new string('x', length) + end, new string('x', length) + end + "twenty more of these" })).ToList();
+        var names = lengths.SelectMany(
+            length => ends.SelectMany(end => new[] { new string('x', length) + end, new string('x', length) + end + "twenty more of these" })).ToList();
 
         var keys = names.Select(name => (string)table.Key(name)).ToList();
 

@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>What holds only for SQLite.</summary>
+/// <summary>Tests behavior that is specific to SQLite.</summary>
 [Tier.Unit]
 public sealed class SqliteTests
 {
@@ -37,6 +37,7 @@ public sealed class SqliteTests
         using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
         await using var connection = await database.OpenAsync();
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(connection, Older))).Message.ShouldContain("Begin a transaction on the connection");
+        (await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(connection, Older)))
+            .Message.ShouldContain("Begin a transaction on the connection");
     }
 }

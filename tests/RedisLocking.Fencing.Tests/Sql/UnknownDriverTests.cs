@@ -4,7 +4,7 @@ using NSubstitute;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>With a driver that the fence does not know, only the dialect can make a transaction fail.</summary>
+/// <summary>With an unknown driver, only the dialect's statement can abort a transaction.</summary>
 [Tier.Unit]
 public sealed class UnknownDriverTests
 {
@@ -13,7 +13,8 @@ public sealed class UnknownDriverTests
     [InlineData("FAIL", "FAIL, SELECT 1", false, false)]
     [InlineData("FAIL", "FAIL", true, true)]
     [InlineData("FAIL", "", true, true)]
-    public async Task The_connection_is_closed_if_the_statement_does_not_make_the_transaction_fail(string? doom, string failing, bool isRolledBack, bool isClosed)
+    public async Task The_connection_is_closed_if_the_statement_does_not_make_the_transaction_fail(
+        string? doom, string failing, bool isRolledBack, bool isClosed)
     {
         var connection = Substitute.For<DbConnection>();
         var transaction = Substitute.For<DbTransaction>();
@@ -22,7 +23,8 @@ public sealed class UnknownDriverTests
         connection.CreateCommand().Returns(command);
         transaction.Connection.Returns(connection);
         command.CreateParameter().Returns(Substitute.For<DbParameter>());
-        command.ExecuteNonQueryAsync(Arg.Any<CancellationToken>()).Returns(_ => failing.Split(", ").Contains(command.CommandText) ? throw new ServerError() : 0);
+        command.ExecuteNonQueryAsync(Arg.Any<CancellationToken>())
+            .Returns(_ => failing.Split(", ").Contains(command.CommandText) ? throw new ServerError() : 0);
         var fence = new SqlFence(dialect: new SqlFenceDialect { Guard = "", CreateTable = "", Doom = doom });
 
         await fence.GuardAsync(transaction, new TestLease("order:42", 1) { IsLost = true }).ShouldThrowAsync<LockLostException>();

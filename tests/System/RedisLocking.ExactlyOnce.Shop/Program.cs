@@ -1,6 +1,6 @@
 using RedisLocking.ExactlyOnce.Shop;
 
-// Registers users, in a database without a unique index. The crash matrix runs it as a process.
+// Registers users in a database that has no unique index. The crash matrix runs this application as a separate process.
 var builder = WebApplication.CreateSlimBuilder(args);
 var database = builder.Configuration.GetValue<Database>("Database");
 var connection = builder.Configuration["Connection"]!;

@@ -6,22 +6,24 @@ namespace RedisLocking.ExactlyOnce.Tests;
 
 public enum Fault
 {
-    /// <summary>SIGSTOP until the locks have expired and the other server has answered. Then the server goes on.</summary>
+    /// <summary>The instance is paused with SIGSTOP until its locks have expired and the other instance has responded. It then resumes.</summary>
     Stopped,
 
     Killed,
 }
 
-/// <summary>Which request reaches the other server first.</summary>
+/// <summary>Specifies which request reaches the other instance first.</summary>
 public enum Follower
 {
     Retry,
 
-    /// <summary>The same address with another <c>Idempotency-Key</c>.</summary>
+    /// <summary>A request for the same email address with another <c>Idempotency-Key</c>.</summary>
     Rival,
 }
 
-/// <summary>One case of the matrix: a server fails during a registration, and the other server gets its retry and a rival.</summary>
+/// <summary>
+/// Represents one case of the crash matrix: an instance fails during a registration, and the other instance receives a retry and a competing request.
+/// </summary>
 internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
 {
     public async Task CheckAsync(Site site, string route)
@@ -42,7 +44,8 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
 
     public async Task<Outcome> RunAsync(Site site, string route)
     {
-        var (victim, survivor) = (await site.GetVictimAsync(), site.Survivor);
+        var victim = await site.GetVictimAsync();
+        var survivor = site.Survivor;
         var (first, late) = await victim.StopAtAsync(route, Point);
         var rival = first.Rival();
         if (Fault == Fault.Killed)
@@ -59,17 +62,19 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
             victim.Process.Resume();
         }
 
-        var (nextAnswer, lateAnswer) = (await next, Fault == Fault.Stopped ? await late : null);
+        var nextAnswer = await next;
+        var lateAnswer = Fault == Fault.Stopped ? await late : null;
 
-        // A server that has gone on must work again, and know the answer.
+        // An instance that has resumed must work again, and must return the stored response.
         var retryAnswer = await (Fault == Fault.Stopped ? victim : survivor).RegisterAsync(first);
         return new Outcome(nextAnswer, lateAnswer, retryAnswer, await survivor.RegisterAsync(rival), await survivor.FindUsersAsync(first));
     }
 
-    /// <param name="Next">The answer to the first request that reached the other server.</param>
-    /// <param name="Late">The answer of the stopped server, after it went on.</param>
-    /// <param name="Retry">The answer to a retry at the end.</param>
-    /// <param name="Rival">The answer to the rival at the end.</param>
-    /// <param name="Users">The users with the address.</param>
+    /// <summary>Represents the results of one case.</summary>
+    /// <param name="Next">The response to the first request that reached the other instance.</param>
+    /// <param name="Late">The response of the paused instance after it resumed.</param>
+    /// <param name="Retry">The response to a final retry.</param>
+    /// <param name="Rival">The response to the final competing request.</param>
+    /// <param name="Users">The users with the email address.</param>
     public sealed record Outcome(Answer Next, Answer? Late, Answer Retry, Answer Rival, User[] Users);
 }

@@ -3,7 +3,9 @@ using RedisLocking.ExactlyOnce.Tests.Sites;
 
 namespace RedisLocking.ExactlyOnce.Tests;
 
-/// <summary>Wherever a server is stopped or killed, there is one user, and the client that registered it reads its 201.</summary>
+/// <summary>
+/// Verifies that wherever an instance is paused or killed, exactly one user is stored, and the client that registered it receives its 201 response.
+/// </summary>
 public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : IClassFixture<TSite>
     where TSite : Site
 {
@@ -14,7 +16,7 @@ public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : 
     [InlineData(StopPoint.AfterCommit, Follower.Retry), InlineData(StopPoint.AfterCommit, Follower.Rival)]
     public Task A_server_is_stopped_past_the_TTL(StopPoint point, Follower follower) => new Crash(point, Fault.Stopped, follower).CheckAsync(site, route);
 
-    // Each case costs the start of a server, so the rival comes first only where the dead one has written the most.
+    // Each case requires starting an instance, so the competing request comes first only at the point where the killed instance has written the most.
     [Theory]
     [InlineData(StopPoint.AfterLock, Follower.Retry)]
     [InlineData(StopPoint.AfterRead, Follower.Retry)]

@@ -3,17 +3,19 @@ using RedisLocking.ExactlyOnce.Tests.Sites;
 
 namespace RedisLocking.ExactlyOnce.Tests;
 
-/// <summary>The cases of <see cref="CrashMatrix{TSite}"/> that every run of the suite has, and the proof that the matrix needs the fence.</summary>
+/// <summary>Runs the cases of <see cref="CrashMatrix{TSite}"/> that are part of every test run, and shows that the matrix fails without the fence.</summary>
 public sealed class ShortCrashTests(PostgreSqlSite site) : IClassFixture<PostgreSqlSite>
 {
     private static readonly Crash StoppedAfterRead = new(StopPoint.AfterRead, Fault.Stopped, Follower.Rival);
 
     [Fact]
-    public async Task Without_the_fence_a_stopped_server_stores_a_second_user() => (await StoppedAfterRead.RunAsync(site, "/unfenced/users")).Users.Length.ShouldBe(2);
+    public async Task Without_the_fence_a_stopped_server_stores_a_second_user() =>
+        (await StoppedAfterRead.RunAsync(site, "/unfenced/users")).Users.Length.ShouldBe(2);
 
     [Fact]
     public Task With_the_fence_it_does_not() => StoppedAfterRead.CheckAsync(site, "/users");
 
     [Fact]
-    public Task The_answer_of_a_controller_survives_a_kill_after_the_commit() => new Crash(StopPoint.AfterCommit, Fault.Killed, Follower.Retry).CheckAsync(site, "/mediated/users");
+    public Task The_answer_of_a_controller_survives_a_kill_after_the_commit() =>
+        new Crash(StopPoint.AfterCommit, Fault.Killed, Follower.Retry).CheckAsync(site, "/mediated/users");
 }

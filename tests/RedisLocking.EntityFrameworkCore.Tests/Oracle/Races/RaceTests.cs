@@ -25,7 +25,7 @@ public abstract class RaceTests(Databases databases, Provider provider)
             + $"{runner.RejectedSnapshots} old snapshots rejected, {runner.LostWithWarning} updates lost with a warning.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
-        // These shares keep the rules from passing because nothing happens.
+        // These minimums ensure that the rules don't pass vacuously.
         runner.WithinGuarantee.ShouldBeGreaterThanOrEqualTo(count / 2);
         runner.RejectedHolders.ShouldBeGreaterThanOrEqualTo(count / 30);
     }

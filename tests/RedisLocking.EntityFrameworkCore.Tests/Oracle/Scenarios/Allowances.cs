@@ -1,43 +1,43 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>The exceptions that docs/entity-framework.md makes to <see cref="ScenarioRules"/>. There are no others.</summary>
+/// <summary>Defines the only exceptions to <see cref="ScenarioRules"/> that the docs allow.</summary>
 internal static class Allowances
 {
-    /// <summary>Whether a warning names the gap through which another holder has come between the read and the write of a request.</summary>
-    /// <remarks>Warning 109, on a second commit under one lease, is advice and names no gap.</remarks>
+    /// <summary>Returns whether a warning explains the gap that let another holder run between a request's read and its write.</summary>
+    /// <remarks>Warning 109, about a second commit under one lease, is only advice and explains no gap.</remarks>
     public static bool NamesGap(int warning, VisitKind visit, Hold hold, Scenario scenario) => warning switch
     {
-        // An entity from before the lock, and a read without a claim, do not stop an earlier holder. The write is still checked.
+        // An entity from before the lock, or a read without a recorded token, doesn't stop a previous holder. The write is still checked.
         104 or 110 => visit == VisitKind.EarlierHolder,
 
-        // SQL with its own commit is only checked beforehand.
+        // SQL that contains its own commit is only checked beforehand.
         105 => visit is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss,
 
         // Read locks and permits do not fence.
         106 => !hold.Request.IsExclusive,
 
-        // Opening the connection claims the lock, which covers Dapper's reads. Nothing checks its writes outside of a transaction.
+        // Opening the connection records the token, which protects Dapper's reads. Its writes outside of a transaction aren't checked.
         111 when visit != VisitKind.EarlierHolder || hold.HasBareWrite => hold.HasBareWrite,
 
-        // That claim is left out in a scope, and does not follow SQL that changes the schema.
+        // That token isn't recorded in a TransactionScope, nor again after SQL that switches the schema.
         111 => scenario.AllSteps.Any(step => step.Act is Act.TransactionScope or Act.SetSearchPathOrUseByDapper or Act.SetSearchPathOrUse or Act.SetConfig),
         _ => false,
     };
 
-    /// <summary>Whether a gap is a stated limit, of which the library does not warn.</summary>
+    /// <summary>Returns whether a gap is a documented limit for which the library logs no warning.</summary>
     public static bool NeedsNoWarning(Hold hold, Play play, Scenario scenario) =>
 
-        // It does not see commands on a connection that was open before the lock.
+        // The library doesn't see commands on a connection that was open before the lock.
         hold.HasUsedOlderConnection
 
-        // Nor does it see what Dapper sends under a read lock or a permit, which never fence.
+        // It also doesn't see what Dapper sends under a read lock or a permit, which are never fenced.
         || (!hold.Request.IsExclusive && scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
 
         // A write under a read lock or a permit may be fenced by another lock.
         || (!hold.Request.IsExclusive && play.Holds.Exists(other => other.Request.IsExclusive));
 
-    /// <summary>Whether a step may fail without a later holder, because its lease is known to be lost.</summary>
-    /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> ask the lease as well as the row.</remarks>
+    /// <summary>Returns whether a step can fail without a newer holder, because its lease is known to be lost.</summary>
+    /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> check the lease in addition to the fence row.</remarks>
     public static bool MayRefuseLostLease(Scenario scenario, Result result) =>
         result.Step.Act == Act.SqlFenceOnOwnConnection || scenario.AllSteps.Any(step => step.Act == Act.SendFenced);
 }

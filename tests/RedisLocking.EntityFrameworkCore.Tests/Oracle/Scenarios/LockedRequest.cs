@@ -1,10 +1,10 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>A request of a scenario, and the lock that it takes.</summary>
+/// <summary>Represents a request in a scenario, and the lock that it acquires.</summary>
 /// <param name="Name">The name of the lock.</param>
 /// <param name="Message">The message with the attribute.</param>
-/// <param name="IsExclusive">Whether it has one holder at a time. Only such a lock fences.</param>
-/// <param name="HasMinHold">Whether it stays taken after its release, so that no other request of the scenario gets it.</param>
+/// <param name="IsExclusive">Whether the lock has one holder at a time. Only such a lock is fenced.</param>
+/// <param name="HasMinHold">Whether the lock remains held after its release, so that no other request of the scenario acquires it.</param>
 internal sealed record LockedRequest(string Name, object Message, bool IsExclusive = true, bool HasMinHold = false)
 {
     public const int MinHoldMilliseconds = 60_000;
@@ -25,10 +25,10 @@ internal sealed record LockedRequest(string Name, object Message, bool IsExclusi
 
     public static IEnumerable<string> Names => ByAct.Values.Select(request => request.Name).Distinct(StringComparer.Ordinal);
 
-    /// <summary>Null if the step is no request.</summary>
+    /// <summary>Returns the request that a step sends, or null if it sends none.</summary>
     public static LockedRequest? Of(Act act) => ByAct.GetValueOrDefault(act);
 
-    /// <summary>A message that needs the lock for itself.</summary>
+    /// <summary>Returns a message that acquires the lock exclusively.</summary>
     public static object Excluding(string name) => name == ReadWriteName ? new UnderWriteLock(name) : new UnderMutex(name);
 
     [Locked("{Name}")]

@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>A database, or on PostgreSQL a schema, with its own fence table. It has a connection that no request knows.</summary>
+/// <summary>Represents a database, or a schema on PostgreSQL, with a separate fence table. It has a connection that no request uses.</summary>
 internal sealed class Place : IAsyncDisposable
 {
     private static readonly string Start =
@@ -19,7 +19,8 @@ internal sealed class Place : IAsyncDisposable
 
     private Place(TestDatabase database, int number)
     {
-        (Database, Number) = (database, number);
+        Database = database;
+        Number = number;
         _connection = Drivers.Connect(database.Provider, database.ConnectionString);
     }
 
@@ -27,12 +28,12 @@ internal sealed class Place : IAsyncDisposable
 
     public int Number { get; }
 
-    /// <summary>The name that SQL uses for it.</summary>
+    /// <summary>Gets the name of the database or schema in SQL.</summary>
     public string Name => Database.Provider == Provider.PostgreSql ? $"place{Number}" : _connection.Database;
 
     public bool IsSqlite => Database.Provider == Provider.Sqlite;
 
-    /// <summary>Null if the connection string of the driver has no such option.</summary>
+    /// <summary>Gets a read-only connection string, or null if the driver has no such option.</summary>
     public string? ReadOnlyConnectionString => Database.Provider switch
     {
         Provider.Sqlite => $"{Database.ConnectionString};Mode=ReadOnly",
@@ -48,10 +49,10 @@ internal sealed class Place : IAsyncDisposable
         _ => SqlFenceDialect.MySql,
     };
 
-    /// <summary>Whether SQLite has an open transaction that writes. Its driver would wait for that, so the library is asked directly.</summary>
+    /// <summary>Gets whether SQLite has an open write transaction. The driver would wait for it, so the native library is called directly.</summary>
     public bool HasSqliteWriter => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
 
-    /// <summary>Creates the default place, that of a tenant, and that of a tenant whose tables the scenario creates.</summary>
+    /// <summary>Creates the default database, a tenant's database, and an empty tenant database whose tables the scenario creates.</summary>
     public static async Task<Place[]> CreateAsync(Databases databases, Provider provider)
     {
         var first = await databases.NewAsync(provider);
@@ -69,7 +70,9 @@ internal sealed class Place : IAsyncDisposable
         return places;
     }
 
-    /// <summary>For the application. Nothing else runs during its steps, so these timeouts end only a request that waits for itself.</summary>
+    /// <summary>
+    /// Returns the application's connection string. Nothing else runs during its steps, so these timeouts affect only a request that deadlocks itself.
+    /// </summary>
     public string ConnectionString(bool isPoolOfOne) => Database.ConnectionString + Database.Provider switch
     {
         Provider.Sqlite => ";Default Timeout=1",
@@ -86,7 +89,7 @@ internal sealed class Place : IAsyncDisposable
         Execute(string.Concat(tables.Select(table => $"DROP TABLE IF EXISTS {table};")));
     }
 
-    /// <summary>The committed stock of each row that the scenario has changed or added. Null if there is no table.</summary>
+    /// <summary>Returns the committed stock of each row that the scenario has changed or added, or null if the table doesn't exist.</summary>
     public SortedDictionary<int, int>? ReadChanges()
     {
         using var command = _connection.CreateCommand();

@@ -8,7 +8,7 @@ internal sealed partial class Play
 {
     private static readonly Node Save = new(Act.SaveChanges, IsAsync: true, []), Change = new(Act.LoadAndChange, IsAsync: true, []);
 
-    // The handlers of HandlerGenerator cover the stricter levels, at which a transaction from before the lock may fail.
+    // HandlerGenerator covers the stricter isolation levels, at which a transaction from before the lock can fail.
     private IsolationLevel Level => main.IsSqlite ? IsolationLevel.Unspecified : IsolationLevel.ReadCommitted;
 
     private async Task<object?> RunBlockAsync(Node step, Frame frame)
@@ -31,8 +31,10 @@ internal sealed partial class Play
 
     private async Task<object?> SendAsync(Node step, Frame frame, LockedRequest request)
     {
-        var (session, isFenced) = (frame.Session, step.Act == Act.SendFenced);
-        var (wasInTransaction, wasHeld) = (session.IsInTransaction, server.Holds(request.Name));
+        var session = frame.Session;
+        var isFenced = step.Act == Act.SendFenced;
+        var wasInTransaction = session.IsInTransaction;
+        var wasHeld = server.Holds(request.Name);
         Hold? hold = null;
         try
         {
@@ -45,7 +47,7 @@ internal sealed partial class Play
                 Reach($"when the lock '{request.Name}' is granted");
                 await RunAsync(isFenced ? [.. step.Body, Save] : step.Body, inside);
 
-                // A read lock or a permit ends with its handler, so a later save is not under it.
+                // A read lock or a permit is released with its handler, so a later save doesn't run under it.
                 if (!request.IsExclusive && session.HasChanges)
                     hold.Rows.Clear();
             });
@@ -136,7 +138,7 @@ internal sealed partial class Play
         MomentWatcher.SkipDisk(connection);
         await using var transaction = await connection.BeginTransactionAsync(Level);
 
-        // It guards only the innermost lease, so no other lock protects its row.
+        // Only the innermost lease is guarded, so no other lock protects this row.
         var hold = frame.Holds[^1];
         await fence.GuardAsync(transaction, hold.Lease);
         await ScalarAsync(step, connection, transaction, UpdateSql(WithNewRow(frame with { Holds = [hold] }).Row));
@@ -152,7 +154,7 @@ internal sealed partial class Play
         }
     }
 
-    // The task runs its body at once, and saves after the scope of the request has ended. No lock protects its row.
+    // The task runs its body immediately, and saves after the request's scope is disposed. No lock protects its row.
     private async Task StartInBackgroundAsync(Node step, Frame frame)
     {
         TaskCompletionSource waits = new(TaskCreationOptions.RunContinuationsAsynchronously), resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -163,7 +165,7 @@ internal sealed partial class Play
             var inside = WithNewRow(new Frame(session, frame.Row, [], IsInBackground: true));
             var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, inside));
 
-            // A context is not thread-safe, so the request must leave it alone.
+            // A context isn't thread-safe, so the request must not access this one.
             var touches = 0;
             session.Db.ChangeTracker.DetectingAllChanges += (_, _) => touches++;
             waits.SetResult();

@@ -11,7 +11,7 @@ internal sealed partial class Play
 
     private static string UpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
 
-    // GO in the script for SQL Server is a command of its tools.
+    // GO in the SQL Server script is a command for its client tools, and isn't valid T-SQL.
     private static string CreateScript(StoreDb db) => string.Join('\n', db.Database.GenerateCreateScript().Split('\n').Where(line => line.Trim() != "GO"));
 
     private static async Task<object?> EitherAsync<T>(Node step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
@@ -28,7 +28,7 @@ internal sealed partial class Play
     private static Task<object?> ExecuteAsync(Node step, StoreDb db, string sql) =>
         EitherAsync(step, () => db.Database.ExecuteSqlRaw(sql), () => db.Database.ExecuteSqlRawAsync(sql));
 
-    // The count of rows is left out, because the driver of SQLite adds that of the connection's last write for each statement that has none.
+    // The row count is ignored, because for each statement without one, the SQLite driver adds the count of the connection's last write.
     private static Task<object?> RunScriptAsync(Node step, StoreDb db, string sql) =>
         DoAsync(step, () => db.Database.ExecuteSqlRaw(sql), token => db.Database.ExecuteSqlRawAsync(sql, token));
 
@@ -163,7 +163,7 @@ internal sealed partial class Play
             case Act.RunCreateScript:
                 return await RunScriptAsync(step, db, CreateScript(db));
 
-            // EnsureCreated of Npgsql does nothing if any schema of the database has a table.
+            // On Npgsql, EnsureCreated does nothing if any schema of the database has a table.
             case Act.EnsureCreated when main.Database.Provider != Provider.PostgreSql:
                 return await EitherAsync(step, db.Database.EnsureCreated, () => db.Database.EnsureCreatedAsync());
             default:

@@ -1,9 +1,9 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>Runs a scenario once, and records how each step ends.</summary>
+/// <summary>Runs a scenario once, and records the result of each step.</summary>
 /// <remarks>
-/// It skips a step for which plain EF Core would wait for itself or need a distributed transaction. It decides that from the earlier steps and never
-/// from the state of a context, so that every run of a scenario skips the same steps.
+/// A step is skipped if plain EF Core would deadlock or need a distributed transaction. That decision is based on the previous steps and never on the state
+/// of a context, so that every run of a scenario skips the same steps.
 /// </remarks>
 internal sealed partial class Play(Scenario scenario, Server server, Place main, Place tenant, Visitor? visitor)
 {
@@ -24,13 +24,13 @@ internal sealed partial class Play(Scenario scenario, Server server, Place main,
 
     public List<Hold> Holds { get; } = [];
 
-    /// <summary>The visits that each moment of this run offers.</summary>
+    /// <summary>Gets the visits that are possible at each moment of this run.</summary>
     public List<Visit> Chances { get; } = [];
 
-    /// <summary>Describes the first lock that was still held when its work had ended.</summary>
+    /// <summary>Gets a description of the first lock that was still held after its work had completed.</summary>
     public string? Overstay { get; private set; }
 
-    /// <summary>The changed rows of each place after the run, by its number.</summary>
+    /// <summary>Gets the changed rows of each database after the run, by database number.</summary>
     public Dictionary<int, SortedDictionary<int, int>?> Changes { get; } = [];
 
     /// <summary>The locks that were held after the run.</summary>
@@ -133,7 +133,7 @@ internal sealed partial class Play(Scenario scenario, Server server, Place main,
             Act.QueryOnReadOnlyConnection => !IsInScope && main.ReadOnlyConnectionString is not null,
             Act.SetConnectionString or Act.SetStringOfDbConnection => !session.HoldsConnection && !IsInScope,
 
-            // Npgsql does not reset a connection that was closed in a scope, so the setting would reach a later scenario.
+            // Npgsql doesn't reset a connection that was closed in a TransactionScope, so the setting would leak into a later scenario.
             Act.SetSearchPathOrUse or Act.SetSearchPathOrUseByDapper or Act.SetConfig =>
                 IsInScope ? main.Database.Provider != Provider.PostgreSql : session.HoldsConnection,
             Act.SetLocalSearchPath => isInTransaction,
@@ -148,7 +148,7 @@ internal sealed partial class Play(Scenario scenario, Server server, Place main,
         };
     }
 
-    // Changes that the caller has dropped may keep a lease until the scope ends.
+    // Changes that the caller has discarded can hold a lease until the scope is disposed.
     private bool MayKeep(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
         && Holds.Exists(hold => hold.Request.IsExclusive && name == hold.Request.Name);
 
@@ -182,15 +182,15 @@ internal sealed partial class Play(Scenario scenario, Server server, Place main,
         return frame with { Row = _lastRow };
     }
 
-    /// <summary>Where a step runs: its context, its row, and the requests around it that protect this row.</summary>
+    /// <summary>Represents the environment of a step: its context, its row, and the enclosing requests that protect that row.</summary>
     private sealed record Frame(Session Session, int Row, Hold[] Holds, bool IsInBackground = false);
 
-    /// <summary>A context, and what the steps have done with it.</summary>
+    /// <summary>Represents a context, and what the steps have done with it.</summary>
     private sealed class Session(StoreDb db)
     {
         public StoreDb Db => db;
 
-        /// <summary>The place of its connection string.</summary>
+        /// <summary>Gets or sets the database that the context's connection string refers to.</summary>
         public required Place Place { get; set; }
 
         public bool IsOpen { get; set; }
@@ -203,7 +203,7 @@ internal sealed partial class Play(Scenario scenario, Server server, Place main,
     }
 }
 
-/// <summary>How a step has ended. A block ends after its body.</summary>
+/// <summary>Represents the result of a step. A block completes after its body.</summary>
 internal sealed record Result(Node Step, string? Value, Exception? Failure)
 {
     public bool IsLike(Result? other) =>

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>What a step does. Each handler, second context and <c>SqlFence</c> works on a row of its own, so their writes never wait for each other.</summary>
+/// <summary>Specifies what a step does. Each handler, second context and <c>SqlFence</c> uses a separate row, so their writes never block each other.</summary>
 internal enum Act
 {
     // Statements of EF Core.
@@ -68,6 +68,7 @@ internal enum Setup
     TenantIsEmpty = 4,
 }
 
+/// <summary>Represents one step of a scenario.</summary>
 /// <param name="Act">What the step does.</param>
 /// <param name="IsAsync">Whether it calls the asynchronous methods.</param>
 /// <param name="Body">The steps inside it, if it is a block.</param>
@@ -80,14 +81,14 @@ internal sealed record Node(Act Act, bool IsAsync, IReadOnlyList<Node> Body)
     public override string ToString() => IsAsync ? $"await {Act}" : $"{Act}";
 }
 
-/// <summary>What an application does in one scope: its locked requests, and the code around them.</summary>
+/// <summary>Represents what an application does in one scope: its locked requests, and the code around them.</summary>
 internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
 {
     public IEnumerable<Node> AllSteps => Flatten(Steps);
 
     public bool Has(Setup setup) => Setup.HasFlag(setup);
 
-    /// <summary>The scenarios with one step or one setting less.</summary>
+    /// <summary>Returns the scenarios that have one step or one setting fewer.</summary>
     public IEnumerable<Scenario> Smaller() => Smaller(Steps).Select(steps => this with { Steps = steps })
         .Concat(((Setup[])[Setup.PoolOfOne, Setup.FenceRowsExist]).Where(Has).Select(setup => this with { Setup = Setup & ~setup }));
 

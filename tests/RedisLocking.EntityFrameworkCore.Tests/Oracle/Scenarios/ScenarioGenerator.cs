@@ -2,13 +2,13 @@ using CsCheck;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>Makes the scenario of a seed. It may put a step where plain EF Core would wait for itself, because <see cref="Play"/> skips those.</summary>
+/// <summary>Generates the scenario for a seed. It can generate steps on which plain EF Core would deadlock, because <see cref="Play"/> skips those.</summary>
 internal sealed class ScenarioGenerator
 {
     private readonly PCG _dice;
     private readonly Provider _provider;
 
-    // The first numbers of neighbouring states are alike.
+    // The seed is scattered, because adjacent generator states produce similar first numbers.
     private ScenarioGenerator(Provider provider, int seed) =>
         (_provider, _dice) = (provider, new PCG(2, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15)));
 
@@ -89,7 +89,7 @@ internal sealed class ScenarioGenerator
             (1, () => Keeping([.. Step(move), .. Step(Act.SendMutex, work)])));
         return [.. send, .. Maybe(LateSave)];
 
-        // What SQL has chosen lasts only as long as its transaction or its open connection.
+        // A schema that SQL has selected applies only to its transaction or its open connection.
         Node[] Keeping(Node[] steps) => move switch
         {
             Act.SetConnectionString or Act.SetStringOfDbConnection => steps,
@@ -98,7 +98,7 @@ internal sealed class ScenarioGenerator
         };
     }
 
-    // It has only what [Fenced] promises to leave as it is. The handlers of HandlerGenerator cover what it changes.
+    // Generates only the steps whose behavior [Fenced] must not change. HandlerGenerator covers the rest.
     private Node[] Fenced()
     {
         var body = Repeat(1, 4, () => OneOf(
@@ -114,7 +114,7 @@ internal sealed class ScenarioGenerator
         ];
     }
 
-    // Requests for one lock meet what the earlier ones have left held.
+    // Consecutive requests for one lock encounter the leases that the previous ones have left held.
     private Node[] Series()
     {
         var locks = Any<Act[]>(

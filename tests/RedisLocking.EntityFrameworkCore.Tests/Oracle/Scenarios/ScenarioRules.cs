@@ -3,16 +3,16 @@ using System.Data.Common;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 /// <summary>
-/// What must hold for every scenario, apart from the <see cref="Allowances"/>:
+/// Checks the invariants of every scenario, except for the <see cref="Allowances"/>:
 /// <list type="number">
-/// <item>Alone, or beside a request that waits for the lock, its results and rows are those of plain EF Core. No lock outlasts its work.</item>
-/// <item>Nothing is refused unless a later holder has claimed the lock.</item>
-/// <item>A write is committed after a later holder's read only where a warning names the gap. The scenario plays either holder.</item>
+/// <item>Alone, or while another request waits for the lock, its results and rows match plain EF Core. No lock outlasts its work.</item>
+/// <item>Nothing is rejected unless a newer holder has recorded its token.</item>
+/// <item>A write is committed after a newer holder's read only if a warning explains the gap. The scenario can be either holder.</item>
 /// </list>
 /// </summary>
 internal sealed class ScenarioRules(ScenarioRunner runner)
 {
-    /// <summary>How many scenarios were left out, because they fail in the database with plain EF Core too.</summary>
+    /// <summary>Gets the number of scenarios that were skipped because they also fail in the database with plain EF Core.</summary>
     public int Invalid { get; private set; }
 
     /// <summary>How many waiters have run.</summary>
@@ -24,10 +24,12 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>How many earlier holders were stopped by a read of the scenario.</summary>
     public int StoppedHolders { get; private set; }
 
-    /// <summary>How many gaps a warning has named.</summary>
+    /// <summary>Gets the number of gaps that a warning has explained.</summary>
     public int NamedGaps { get; private set; }
 
-    /// <summary>Checks the scenario alone, and with visits that the seed chooses. An earlier holder always follows the first read in a tenant.</summary>
+    /// <summary>
+    /// Checks the scenario alone, and with the visits that the seed selects. A previous holder always visits after the first read in a tenant.
+    /// </summary>
     public Task<Breach?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, chances => chances
         .GroupBy(visit => visit.Kind)
         .Where(kind => kind.Key != (seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutRival))
@@ -35,7 +37,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         .Union(chances.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1))
         .OrderBy(visit => visit.Kind));
 
-    /// <summary>Takes away from a scenario as long as it breaks the same rule at any moment.</summary>
+    /// <summary>Removes parts of a scenario for as long as it still violates the same rule at some moment.</summary>
     public async Task<Breach> ShrinkAsync(Breach breach)
     {
         foreach (var smaller in breach.Scenario.Smaller())
@@ -49,7 +51,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
     private static bool ReportsLoss(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is LockLostException);
 
-    // A visitor needs the tables from the start.
+    // A visitor needs the tables to exist from the beginning.
     private static bool CanMeet(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
 
     private async Task<Breach?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
@@ -95,7 +97,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
             if (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss && visitor.HasRun)
                 Refusals++;
             else if (kind is not (VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss) || !Allowances.MayRefuseLostLease(scenario, first))
-                return (kind == VisitKind.Waiter ? "It is refused beside a waiter." : "It is refused although no later holder has claimed.", difference);
+                return (kind == VisitKind.Waiter ? "It is rejected while a waiter runs." : "It is rejected although no newer token is recorded.", difference);
         }
 
         return await FindSilentGapAsync(scenario, visited);
@@ -114,8 +116,8 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
             }
 
             var rule = visit.Kind == VisitKind.EarlierHolder
-                ? "An earlier holder has committed between its read and its write, and no warning names the gap."
-                : "It has committed after a later holder's read, and no warning names the gap.";
+                ? "An earlier holder has committed between its read and its write, and no warning explains the gap."
+                : "It has committed after a later holder's read, and no warning explains the gap.";
             return (rule, $"{evidence}\nwarnings: {string.Join(", ", warnings)}");
         }
 
@@ -123,7 +125,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     }
 }
 
-/// <summary>A scenario that breaks a rule, alone or with a kind of visit.</summary>
+/// <summary>Represents a scenario that violates a rule, either alone or with one kind of visit.</summary>
 internal sealed record Breach(Scenario Scenario, VisitKind? Visit, string Rule, string Evidence)
 {
     public override string ToString() => $"{Rule}\n{Scenario}{Evidence}\n";

@@ -3,10 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>Runs scenarios one after the other, each from the same rows and with free locks.</summary>
+/// <summary>Runs scenarios sequentially, each starting from the same rows and with no locks held.</summary>
 internal sealed class ScenarioRunner : IAsyncDisposable
 {
-    // Clocks that start at the same time share their tokens, so no other test may start at this one.
+    // Clocks that start at the same time share their tokens, so no other test may use this start time.
     private static readonly DateTimeOffset Start = new(2032, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Place[] _places;
@@ -14,7 +14,7 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     private readonly TestLocks _locks, _earlierLocks, _laterLocks;
     private readonly Dictionary<(TestLocks, bool HasFencing, bool IsPoolOfOne), Server> _servers = [];
 
-    // The locks with the later time give the greater tokens.
+    // The lock provider with the later time issues the higher tokens.
     private ScenarioRunner(Place[] places) => (_places, _locks, _earlierLocks, _laterLocks) =
         (places, new(_time), new(new ManualTime(Start.AddYears(-1))), new(new ManualTime(Start.AddYears(20))));
 
@@ -23,7 +23,7 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     public Task<Play> RunAsync(Scenario scenario, bool hasFencing, Visit? visit = null) =>
         RunAsync(scenario, ServerOf(_locks, hasFencing, scenario.Has(Setup.PoolOfOne)), visit);
 
-    /// <summary>Repeats a run in a new process, which has not yet logged any warning, and returns the event ids of its warnings.</summary>
+    /// <summary>Runs the scenario again in a new simulated process, which hasn't logged any warning yet, and returns the event IDs of its warnings.</summary>
     public async Task<int[]> WarningsAsync(Scenario scenario, Visit visit)
     {
         await using var server = NewServer(_locks, hasFencing: true, scenario.Has(Setup.PoolOfOne));

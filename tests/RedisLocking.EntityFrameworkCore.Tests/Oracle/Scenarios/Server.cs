@@ -4,14 +4,15 @@ using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>One process of the application. Without fencing it takes the same locks.</summary>
+/// <summary>Simulates one process of the application. Without fencing, it still acquires the same locks.</summary>
 internal sealed class Server : IAsyncDisposable
 {
     private readonly WarningLog _log = new();
 
     public Server(TestLocks locks, TestDatabase database, bool hasFencing)
     {
-        (Locks, HasFencing) = (locks, hasFencing);
+        Locks = locks;
+        HasFencing = hasFencing;
         var services = new ServiceCollection().AddSingleton<ILoggerFactory>(_log).AddLogging().AddTestLocking(locks).AddDbContextFactory<StoreDb>(options =>
         {
             database.Configure(options);
@@ -28,7 +29,7 @@ internal sealed class Server : IAsyncDisposable
 
     public bool HasFencing { get; }
 
-    /// <summary>The event ids of the library's warnings since the start. It logs each only once for a type of message.</summary>
+    /// <summary>Gets the event IDs of the library's warnings. Each is logged only once for a message type.</summary>
     public IReadOnlyCollection<int> Warnings => _log.Ids;
 
     public bool Holds(string name) => Locks.Held.Contains(name);

@@ -8,14 +8,14 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 internal sealed class StoreDb(DbContextOptions<StoreDb> options) : DbContext(options)
 {
-    /// <summary>The number of the rows from the start. The first is for visitors, and the second for the code outside of any request.</summary>
+    /// <summary>The initial number of rows. The first is used by visitors, and the second by the code outside of any request.</summary>
     public const int Rows = 16;
 
     public const int RowOfVisitor = 1, RowOfCaller = 2, FullStock = 1_000;
 
     public DbSet<Article> Articles => Set<Article>();
 
-    /// <summary>Is called before each command and commit of EF Core.</summary>
+    /// <summary>Gets or sets a callback that runs before EF Core sends a command or a commit.</summary>
     public Action<string>? OnMoment { get; set; }
 
     protected override void OnModelCreating(ModelBuilder modelBuilder)
@@ -35,11 +35,11 @@ internal sealed class Article
 
     public int Stock { get; set; }
 
-    /// <summary>The number of the place that has this row, so that a read shows where it went.</summary>
+    /// <summary>Gets or sets the number of the database that contains this row, which shows where a read was sent.</summary>
     public int Place { get; set; }
 }
 
-/// <summary>Creates the tables of the model, in the SQL of any provider.</summary>
+/// <summary>Creates the tables of the model with a provider-specific script.</summary>
 [DbContext(typeof(StoreDb))]
 [Migration("20300101000000_CreateStore")]
 internal sealed class CreateStore : Migration
@@ -49,12 +49,12 @@ internal sealed class CreateStore : Migration
     protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql(Script.Value!);
 }
 
-/// <summary>Tells a context of the moments inside a step.</summary>
+/// <summary>Invokes <see cref="StoreDb.OnMoment"/> at each moment within a step.</summary>
 internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
 {
     public static MomentWatcher Instance { get; } = new();
 
-    // SQLite has no option in the connection string that keeps a commit from waiting for the disk.
+    // SQLite has no connection string option that stops a commit from waiting for the disk.
     public static void SkipDisk(DbConnection connection)
     {
         if (connection is SqliteConnection sqlite)

@@ -7,20 +7,20 @@ internal enum VisitKind
     /// <summary>A request waits for the lock, and runs at the first moment at which the lock is free.</summary>
     Waiter,
 
-    /// <summary>A holder with a smaller token has read before the scenario, and now writes.</summary>
+    /// <summary>A holder with an older token has read before the scenario, and now writes.</summary>
     EarlierHolder,
 
-    /// <summary>A holder with a greater token reads. The scenario does not learn of its loss.</summary>
+    /// <summary>A holder with a newer token reads. The scenario doesn't detect that it has lost its lock.</summary>
     LaterHolder,
 
-    /// <summary>The same, but the scenario's lease is known to be lost.</summary>
+    /// <summary>A holder with a newer token reads, and the scenario's lease is known to be lost.</summary>
     LaterHolderAfterLoss,
 
-    /// <summary>The lease is lost, and no other holder comes.</summary>
+    /// <summary>The lease is lost, but no other holder acquires the lock.</summary>
     LossWithoutRival,
 }
 
-/// <summary>What happens to a lock of a scenario at one of its moments.</summary>
+/// <summary>Represents what happens to one of a scenario's locks at one moment.</summary>
 internal sealed record Visit(VisitKind Kind, int Moment, string Name, Place Place)
 {
     public static IEnumerable<Visit> Offered(int moment, List<Hold> holds, Place[] places, Server server) =>
@@ -30,7 +30,7 @@ internal sealed record Visit(VisitKind Kind, int Moment, string Name, Place Plac
         where IsOffered(kind, hold, place, server)
         select new Visit(kind, moment, hold.Request.Name, place);
 
-    // The loss of a lease with a MinHold frees its lock for the later requests of the scenario.
+    // Losing a lease with a MinHold would make its lock available to the later requests of the scenario.
     private static bool IsOffered(VisitKind kind, Hold hold, Place place, Server server) => kind switch
     {
         VisitKind.Waiter => hold.Request is { IsExclusive: true, HasMinHold: false } && server.Holds(hold.Request.Name),
@@ -41,11 +41,11 @@ internal sealed record Visit(VisitKind Kind, int Moment, string Name, Place Plac
 }
 
 /// <summary>
-/// The other request of a visit. It reads and then writes a row of its own, while the scenario stands still. It gives up instead of waiting for the
-/// database, so no result depends on time. Only a waiter tries again, because other visits cover the later moments.
+/// Runs the competing request of a visit. It reads and then writes a separate row while the scenario is paused. It fails instead of waiting for the database,
+/// so no result depends on timing. Only a waiter retries, because other visits cover the later moments.
 /// </summary>
-/// <param name="visit">What it does, and when.</param>
-/// <param name="server">Its process.</param>
+/// <param name="visit">What the request does, and when.</param>
+/// <param name="server">The process that runs the request.</param>
 internal sealed class Visitor(Visit visit, Server server)
 {
     private readonly TaskCompletionSource _hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -56,7 +56,7 @@ internal sealed class Visitor(Visit visit, Server server)
 
     public Visit Visit => visit;
 
-    /// <summary>The visit in words.</summary>
+    /// <summary>Gets a description of the visit.</summary>
     public string? Moment { get; private set; }
 
     /// <summary>Whether its request has been committed.</summary>
@@ -64,7 +64,7 @@ internal sealed class Visitor(Visit visit, Server server)
 
     public Exception? Failure { get; private set; }
 
-    /// <summary>The requests that it has come into the middle of: their rows have changed since.</summary>
+    /// <summary>Returns the requests that this one has interleaved with, which are those whose rows have changed since the visit.</summary>
     public IEnumerable<(Hold Hold, string Evidence)> Interleaved(Play play) =>
         from hold in _overtaken
         let evidence = Run.CompareRows(hold.Describe(_seen), hold.Describe(play.Changes[visit.Place.Number]))
@@ -131,7 +131,7 @@ internal sealed class Visitor(Visit visit, Server server)
         }
     }
 
-    // A later holder only reads, because its claim alone must stop the scenario.
+    // A newer holder only reads, because recording its token must be enough to stop the scenario.
     private async Task<bool> HandleAsync(StoreDb db)
     {
         var article = await db.Articles.SingleAsync(article => article.Id == StoreDb.RowOfVisitor);

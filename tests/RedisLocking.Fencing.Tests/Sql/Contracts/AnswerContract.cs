@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>An answer and its data exist together or not at all, and the latest request decides.</summary>
+/// <summary>Verifies that a response and its data are committed atomically, and that the newest request takes precedence.</summary>
 public abstract class AnswerContract(Driver driver)
 {
     private static readonly LockName Name = "idempotency:a";
@@ -95,7 +95,7 @@ public abstract class AnswerContract(Driver driver)
         await database.Answers.BeginAsync("short", new(5), Request, TimeSpan.FromMilliseconds(200));
         await database.Answers.BeginAsync("long", new(5), Request, TimeSpan.FromMinutes(2));
 
-        await Eventually.BecomesTrueAsync(async () => await database.Answers.FindAsync("short") is null, "the record has ended");
+        await Eventually.BecomesTrueAsync(async () => await database.Answers.FindAsync("short") is null, "the record has expired");
 
         (await database.Answers.FindAsync("long")).ShouldNotBeNull();
     }

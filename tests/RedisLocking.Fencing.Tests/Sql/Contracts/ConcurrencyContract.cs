@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>Two transactions of one lock that are open at once: the second stands still until the first has ended.</summary>
+/// <summary>Tests two concurrent transactions of one lock, where the second waits until the first has ended.</summary>
 public abstract class ConcurrencyContract(Driver driver)
 {
     private static readonly TestLease Older = new("order:42", 3), Newer = new("order:42", 4);
@@ -169,14 +169,15 @@ public abstract class ConcurrencyContract(Driver driver)
         (await next.WithPatience()).Answer!.Value.ToArray().ShouldBe(Answer);
     }
 
-    // On MySQL, the two that wait run into a deadlock.
+    // On MySQL, the two waiting requests deadlock.
     [Fact]
     public async Task Two_requests_that_wait_for_an_answer_that_is_rolled_back_both_go_on()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
         await database.Answers.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Answer, Day));
-        var next = Task.WhenAll(database.Answers.BeginAsync("key", new(6), Request, Day).AsTask(), database.Answers.BeginAsync("key", new(7), Request, Day).AsTask());
+        var next = Task.WhenAll(
+            database.Answers.BeginAsync("key", new(6), Request, Day).AsTask(), database.Answers.BeginAsync("key", new(7), Request, Day).AsTask());
         await database.UntilWaitingAsync(2);
 
         await writer.RollbackAsync();
@@ -194,7 +195,8 @@ public abstract class ConcurrencyContract(Driver driver)
             await database.Answers.BeginAsync(name, new(5), Request, Day);
         await database.ExecuteAsync($"UPDATE lock_fence SET guarded_at = {driver.DaysAgo(3)}; UPDATE idempotent_answers SET ends_at = {driver.DaysAgo(1)}");
         await using var writer = await database.BeginAsync();
-        await database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 4, "open") { Parts = [new TestLease("order:42", 4, "open"), new TestLease("new", 1, "open")] });
+        await database.Fence.GuardAsync(
+            writer.Transaction, new TestLease("order:42", 4, "open") { Parts = [new TestLease("order:42", 4, "open"), new TestLease("new", 1, "open")] });
         await database.Answers.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Answer, Day));
         await using var connection = await database.OpenAsync();
 
@@ -206,6 +208,6 @@ public abstract class ConcurrencyContract(Driver driver)
         (await database.Answers.FindAsync("key")).ShouldNotBeNull();
     }
 
-    /// <summary>With a row of an earlier holder in the fence, or with none: then the second transaction waits for an insertion.</summary>
+    /// <summary>Creates a database with or without the fence row of a previous holder. Without it, the second transaction waits for an insert.</summary>
     private Task<TestDatabase> CreateAsync(bool hasRow) => hasRow ? TestDatabase.CreateUsedAsync(driver) : TestDatabase.CreateAsync(driver);
 }

@@ -2,7 +2,7 @@ using Dapper;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>A transaction whose guard or answer was refused commits nothing, even if its owner swallows the exception and goes on.</summary>
+/// <summary>Verifies that a transaction whose guard or response was rejected commits nothing, even if its owner swallows the exception and continues.</summary>
 public abstract class DoomContract(Driver driver)
 {
     private static readonly TestLease Stale = new("order:42", 1);
@@ -24,9 +24,11 @@ public abstract class DoomContract(Driver driver)
 
         await (why switch
         {
-            "known to be lost" => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
+            "known to be lost" =>
+                database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
             "no table" => new SqlFence("absent", driver.Dialect).GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<InvalidOperationException>(),
-            "answer" => database.Answers.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1))).ShouldThrowAsync<LockLostException>(),
+            "answer" => database.Answers.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1)))
+                .ShouldThrowAsync<LockLostException>(),
             _ => (Task)database.Fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>(),
         });
         if (why == "refused twice")

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>Which leases the fence accepts and refuses, when transactions do not overlap.</summary>
+/// <summary>Tests which leases the fence accepts and rejects when transactions don't overlap.</summary>
 public abstract class GuardContract(Driver driver)
 {
     [Fact]
@@ -42,7 +42,7 @@ public abstract class GuardContract(Driver driver)
         (await database.TokensAsync()).ShouldBe([7, 7]);
     }
 
-    // A failover to a server whose clock is behind can repeat a token.
+    // A failover to a Redis server whose clock is behind can issue a token again.
     [Fact]
     public async Task The_same_token_of_another_lease_is_refused()
     {
@@ -94,7 +94,8 @@ public abstract class GuardContract(Driver driver)
         var stem = new string('x', LockName.MaxBytes - 1);
         string[] names =
         [
-            "nul\0byte", "nul\\0byte", "back\\slash", "back\\\\slash", "quote'; DROP TABLE writes --", "{table} @resource ? %25", "é", "e\u0301", "e", "E", "e ", "e  ", "e \\", "e\0",
+            "nul\0byte", "nul\\0byte", "back\\slash", "back\\\\slash", "quote'; DROP TABLE writes --", "{table} @resource ? %25", "é", "e\u0301", "e", "E",
+            "e ", "e  ", "e \\", "e\0",
             "ß", "ss", "😀", "😁", " ", "\t", "1", "01", stem + "a", stem + "b", stem + " ", stem, new('\\', LockName.MaxBytes), new('\0', LockName.MaxBytes),
         ];
         await using var database = await TestDatabase.CreateAsync(driver);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The guarantee as a whole: in the order in which writes are committed, tokens never fall.</summary>
+/// <summary>Tests the overall guarantee: in commit order, fencing tokens never decrease.</summary>
 public abstract class HistoryContract(Driver driver)
 {
     private const int Histories = 200, AtOnce = 20, Resources = 4, Tokens = 60;
@@ -50,7 +50,7 @@ public abstract class HistoryContract(Driver driver)
 
     private static string Name(int resource) => $"order:{resource}";
 
-    // Tokens come in rising order with some of them late, as from holders that were paused; some leases write twice.
+    // Tokens mostly increase, but some arrive late, as they would from paused holders. Some leases write twice.
     private static List<TestLease> Leases(Random random)
     {
         var leases = new List<TestLease>();
@@ -78,7 +78,7 @@ public abstract class HistoryContract(Driver driver)
         }
         catch (DbException failure) when (failure.Data["Server Error Code"] is 1213)
         {
-            // On MySQL, two have waited for the first row of a lock, which was then rolled back.
+            // On MySQL, two transactions were waiting for the first row of a lock, whose insert was then rolled back.
             return Outcome.Deadlock;
         }
 

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The database ends the transaction of a holder that sends nothing more, and the limit does not outlive its transaction.</summary>
+/// <summary>Verifies that the database terminates the transaction of an idle holder, and that the limit doesn't outlive its transaction.</summary>
 public abstract class IdleLimitContract(Driver driver)
 {
     private static readonly TestLease Stale = new("order:42", 1), Paused = new("order:42", 3);
@@ -56,7 +56,7 @@ public abstract class IdleLimitContract(Driver driver)
         }
         else
         {
-            // Disposed in the order in which they were set, which is the wrong one for a stack.
+            // The limits are disposed in the order in which they were set, rather than in reverse order.
             await using var second = await GuardAndKeepAsync();
         }
 
@@ -111,7 +111,8 @@ public abstract class IdleLimitContract(Driver driver)
         await using var limit = await database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.FromHours(24));
 
         (await ReadAsync(writer)).ShouldBeOneOf("1min", "60");
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.Zero))).Message.ShouldContain("100 ms to 24 h");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.Zero)))
+            .Message.ShouldContain("100 ms to 24 h");
     }
 
     private Task<string?> ReadAsync(Writer writer) => writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit, transaction: writer.Transaction);

@@ -3,7 +3,7 @@ using Dapper;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The ways in which MySQL would run the statements without an error, and guard nothing.</summary>
+/// <summary>Tests the situations in which MySQL would run the statements successfully without guarding anything.</summary>
 public abstract class MySqlContract(Driver driver)
 {
     private static readonly TestLease Lease = new("order:42", 1);

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The guard inside a <see cref="TransactionScope"/>, whose connections have no transaction of their own to give to it.</summary>
+/// <summary>Tests the guard inside a <see cref="TransactionScope"/>, where there is no local transaction to pass to it.</summary>
 public abstract class ScopeContract(Driver driver)
 {
     private static readonly TestLease Stale = new("order:42", 1);
@@ -65,7 +65,8 @@ public abstract class ScopeContract(Driver driver)
     public async Task A_connection_that_does_not_join_by_itself_cannot_be_opened_again_in_the_failed_scope()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
-        await using var source = driver.Factory.CreateDataSource($"{database.ConnectionString};{(driver.Dialect == SqlFenceDialect.MySql ? "AutoEnlist" : "Enlist")}=false");
+        await using var source = driver.Factory.CreateDataSource(
+            $"{database.ConnectionString};{(driver.Dialect == SqlFenceDialect.MySql ? "AutoEnlist" : "Enlist")}=false");
         await using var connection = await source.OpenConnectionAsync();
         using (Begin())
         {
@@ -173,7 +174,8 @@ public abstract class ScopeContract(Driver driver)
     }
 
     private static TransactionScope Begin() =>
-        new(TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
+        new(TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted },
+            TransactionScopeAsyncFlowOption.Enabled);
 
     private static async Task GuardInScopeAsync(TestDatabase database, TestLease lease)
     {

@@ -3,7 +3,7 @@ using System.Data.Common;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>Under REPEATABLE READ, a read before the guard fixes what all later reads see.</summary>
+/// <summary>At REPEATABLE READ, a read before the guard creates the snapshot for all later reads.</summary>
 public abstract class SnapshotContract(Driver driver)
 {
     [Theory]

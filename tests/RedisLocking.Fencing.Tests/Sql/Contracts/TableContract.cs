@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>How the tables are created and kept small, and what a wrong set-up is told.</summary>
+/// <summary>Tests how the tables are created and cleaned up, and how configuration errors are reported.</summary>
 public abstract class TableContract(Driver driver)
 {
     private static readonly TestLease Lease = new("order:42", 1, "first");
@@ -67,16 +67,20 @@ public abstract class TableContract(Driver driver)
     public async Task Every_other_dialect_is_told_the_right_one()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
-        var dialects = typeof(SqlFenceDialect).GetProperties().Where(property => property.GetMethod!.IsStatic).ToDictionary(property => (SqlFenceDialect)property.GetValue(null)!, property => property.Name);
+        var dialects = typeof(SqlFenceDialect).GetProperties().Where(property => property.GetMethod!.IsStatic)
+            .ToDictionary(property => (SqlFenceDialect)property.GetValue(null)!, property => property.Name);
         var remedy = $"'dialect: SqlFenceDialect.{dialects[driver.Dialect]}'";
 
         foreach (var other in dialects.Keys.Where(dialect => dialect != driver.Dialect))
         {
             await using var writer = await database.BeginAsync();
-            (await new SqlFence(dialect: other).GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
+            (await new SqlFence(dialect: other).GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<InvalidOperationException>())
+                .Message.ShouldContain(remedy);
             await writer.GoOnRegardlessAsync(Lease);
-            (await new SqlAnswerStore(database.Source, other).BeginAsync("key", new(1), new byte[1], Day).AsTask().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
-            (await new SqlAnswerStore(database.Source, other, "others").EnsureTableAsync().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
+            (await new SqlAnswerStore(database.Source, other).BeginAsync("key", new(1), new byte[1], Day).AsTask()
+                .ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
+            (await new SqlAnswerStore(database.Source, other, "others").EnsureTableAsync().ShouldThrowAsync<InvalidOperationException>())
+                .Message.ShouldContain(remedy);
         }
     }
 

@@ -3,42 +3,42 @@ using Dapper;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>A database and the driver that talks to it: all that the contracts need to know about them.</summary>
+/// <summary>Provides the details of a database and its driver that the contract tests need.</summary>
 public abstract class Driver
 {
     public abstract SqlFenceDialect Dialect { get; }
 
     public abstract DbProviderFactory Factory { get; }
 
-    /// <summary>The type of a key that counts up.</summary>
+    /// <summary>Gets the column type of an auto-incrementing key.</summary>
     public abstract string Counter { get; }
 
-    /// <summary>Creates a place for the tables of one test, and returns its connection string.</summary>
+    /// <summary>Creates a database or schema for one test, and returns its connection string.</summary>
     public abstract Task<string> CreateAsync(string name);
 
     /// <summary>Closes the pooled connections, and removes what would outlive the tests.</summary>
     public abstract Task RemoveAsync(DbConnection closed, string name);
 
-    /// <summary>An expression for an earlier time.</summary>
+    /// <summary>Returns a SQL expression for a time in the past.</summary>
     public abstract string DaysAgo(int days);
 
-    /// <summary>A schema other than the default one.</summary>
+    /// <summary>Creates a schema other than the default one, and returns its name.</summary>
     public virtual async Task<string> CreateSchemaAsync(DbConnection connection, string name)
     {
         await connection.ExecuteAsync($"CREATE SCHEMA {name}");
         return name;
     }
 
-    /// <summary>How many statements of the test wait for a lock.</summary>
+    /// <summary>Returns the number of the test's statements that are waiting for a database lock.</summary>
     public abstract Task<int> CountWaitingAsync(DbConnection connection);
 
-    /// <summary>Opens a connection whose statements wait for a lock for one second.</summary>
+    /// <summary>Opens a connection whose statements wait at most one second for a database lock.</summary>
     public virtual Task<DbConnection> OpenImpatientAsync(string connectionString) => OpenAsync($"{connectionString};Command Timeout=1");
 
-    /// <summary>The setting that ends an idle transaction.</summary>
+    /// <summary>Gets a query for the setting that terminates an idle transaction.</summary>
     public virtual string ReadIdleLimit => throw new NotSupportedException();
 
-    /// <summary>Sets it to a minute for the connection.</summary>
+    /// <summary>Gets a statement that sets that setting to one minute for the connection.</summary>
     public virtual string SetIdleLimit => throw new NotSupportedException();
 
     protected async Task ExecuteAsync(string connectionString, string sql)

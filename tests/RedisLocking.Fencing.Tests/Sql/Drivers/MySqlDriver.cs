@@ -17,12 +17,13 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
 
     public override string SetIdleLimit => "SET SESSION wait_timeout = 60";
 
-    // Each driver counts rows in another way, and neither resets a pooled connection.
+    // The two drivers are configured to count affected rows differently, and neither resets a pooled connection.
     public static MySqlDriver Connector(MySqlServerFixture mySql) => new(
         mySql, MySqlConnector.MySqlConnectorFactory.Instance, _ => Task.CompletedTask, "UseAffectedRows=true;ConnectionReset=false");
 
     public static MySqlDriver Data(MySqlServerFixture mySql) => new(
-        mySql, MySql.Data.MySqlClient.MySqlClientFactory.Instance, closed => closed is MySql.Data.MySqlClient.MySqlConnection own ? own.ClearPoolAsync(own) : Task.CompletedTask, "UseAffectedRows=false");
+        mySql, MySql.Data.MySqlClient.MySqlClientFactory.Instance, closed =>
+            closed is MySql.Data.MySqlClient.MySqlConnection own ? own.ClearPoolAsync(own) : Task.CompletedTask, "UseAffectedRows=false");
 
     public override async Task<string> CreateAsync(string name)
     {
@@ -31,7 +32,7 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
         return $"{mySql.Server.ConnectionString};Database={name};Command Timeout=120;ConnectionTimeout=120;{settings}";
     }
 
-    // The server's limit, because every asynchronous statement of MySql.Data hangs once it exceeds its command timeout.
+    // Uses the database's limit, because an asynchronous MySql.Data statement hangs when it exceeds its command timeout.
     public override async Task<DbConnection> OpenImpatientAsync(string connectionString)
     {
         var connection = await OpenAsync(connectionString);
@@ -43,11 +44,12 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
 
     public override string DaysAgo(int days) => $"UTC_TIMESTAMP(6) - INTERVAL {days} DAY";
 
-    // The tables of information_schema are not refreshed while tests keep reading them.
+    // Uses the InnoDB status, because the information_schema tables aren't refreshed while tests keep reading them.
     public override async Task<int> CountWaitingAsync(DbConnection connection)
     {
         string status = (await connection.QuerySingleAsync("SHOW ENGINE INNODB STATUS")).Status;
         return status[status.IndexOf("LIST OF TRANSACTIONS", StringComparison.Ordinal)..].Split("---TRANSACTION")
-            .Count(transaction => transaction.Contains("LOCK WAIT", StringComparison.Ordinal) && transaction.Contains(connection.Database, StringComparison.Ordinal));
+            .Count(transaction =>
+                transaction.Contains("LOCK WAIT", StringComparison.Ordinal) && transaction.Contains(connection.Database, StringComparison.Ordinal));
     }
 }

@@ -29,5 +29,6 @@ internal sealed class NpgsqlDriver(PostgresServerFixture postgres) : Driver
     public override string DaysAgo(int days) => $"now() - interval '{days} days'";
 
     public override Task<int> CountWaitingAsync(DbConnection connection) =>
-        connection.ExecuteScalarAsync<int>("SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND application_name = current_setting('application_name')");
+        connection.ExecuteScalarAsync<int>(
+            "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND application_name = current_setting('application_name')");
 }

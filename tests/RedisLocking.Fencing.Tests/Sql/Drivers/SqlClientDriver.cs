@@ -4,7 +4,7 @@ using Microsoft.Data.SqlClient;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The SQL Server that <c>SQLSERVER_CONNECTION_STRING</c> names. Each test creates a database there, and drops it.</summary>
+/// <summary>Uses the SQL Server in <c>SQLSERVER_CONNECTION_STRING</c>. Each test creates a database there, and drops it afterward.</summary>
 internal sealed class SqlClientDriver : Driver
 {
     public override SqlFenceDialect Dialect => SqlFenceDialect.SqlServer;
@@ -15,7 +15,7 @@ internal sealed class SqlClientDriver : Driver
 
     private static string Server => Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
 
-    // With row versions, as in Azure SQL and in databases of EF Core, a test can read beside an open transaction.
+    // With row versioning, as in Azure SQL and in databases that EF Core creates, a test can read while another transaction is open.
     public override async Task<string> CreateAsync(string name)
     {
         Assert.SkipWhen(Server.Length == 0, "Set SQLSERVER_CONNECTION_STRING to run this on a SQL Server.");

@@ -6,14 +6,16 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>The tables of one test: one to write to and, unless it is told otherwise, those of the fence and of the answers.</summary>
+/// <summary>Provides the tables of one test: a table to write to and, by default, the fence table and the response table.</summary>
 internal sealed class TestDatabase : IAsyncDisposable
 {
     private readonly Driver _driver;
 
     private TestDatabase(Driver driver, string name, string connectionString)
     {
-        (_driver, Name, ConnectionString) = (driver, name, connectionString);
+        _driver = driver;
+        Name = name;
+        ConnectionString = connectionString;
         Source = driver.Factory.CreateDataSource(connectionString);
         Fence = new SqlFence(dialect: driver.Dialect);
         Answers = new SqlAnswerStore(Source, driver.Dialect);
@@ -44,7 +46,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         return database;
     }
 
-    /// <summary>Another holder has written with token 2.</summary>
+    /// <summary>Creates a database in which another holder has recorded token 2.</summary>
     public static async Task<TestDatabase> CreateUsedAsync(Driver driver)
     {
         var database = await CreateAsync(driver);
@@ -61,7 +63,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         return new Writer(connection, await connection.BeginTransactionAsync(isolation));
     }
 
-    /// <summary>Commits a transaction that has only the guard.</summary>
+    /// <summary>Commits a transaction that contains only the guard.</summary>
     public async Task GuardAsync(ILockLease lease, SqlFence? fence = null)
     {
         await using var writer = await BeginAsync();
@@ -102,10 +104,11 @@ internal sealed class TestDatabase : IAsyncDisposable
     {
         await using var connection = await OpenAsync();
         var rows = await connection.QueryAsync("SELECT resource, token, lease_id FROM lock_fence ORDER BY resource");
-        return [.. rows.Cast<IDictionary<string, object>>().Select(row => string.Join(' ', row.Values.Select(value => value is byte[] text ? Encoding.UTF8.GetString(text) : value)))];
+        return [.. rows.Cast<IDictionary<string, object>>()
+            .Select(row => string.Join(' ', row.Values.Select(value => value is byte[] text ? Encoding.UTF8.GetString(text) : value)))];
     }
 
-    /// <summary>Returns when so many statements wait for a lock that another transaction has.</summary>
+    /// <summary>Waits until the given number of statements are blocked by another transaction's lock.</summary>
     public Task UntilWaitingAsync(int count = 1) => Eventually.BecomesTrueAsync(
         async () =>
         {

@@ -3,7 +3,7 @@ using Dapper;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>One open transaction, as a request handler would have it.</summary>
+/// <summary>Represents one open transaction, as a request handler would use it.</summary>
 internal sealed class Writer(DbConnection connection, DbTransaction transaction) : IAsyncDisposable
 {
     public DbConnection Connection => connection;
@@ -11,7 +11,8 @@ internal sealed class Writer(DbConnection connection, DbTransaction transaction)
     public DbTransaction Transaction => transaction;
 
     public static Task WriteAsync(DbConnection connection, ILockLease lease, DbTransaction? transaction = null) =>
-        connection.ExecuteAsync("INSERT INTO writes (resource, token) VALUES (@Resource, @Token)", new { Resource = lease.Name.Value, Token = lease.FencingToken.Value }, transaction);
+        connection.ExecuteAsync("INSERT INTO writes (resource, token) VALUES (@Resource, @Token)",
+            new { Resource = lease.Name.Value, Token = lease.FencingToken.Value }, transaction);
 
     public Task WriteAsync(ILockLease lease) => WriteAsync(connection, lease, transaction);
 
@@ -21,7 +22,7 @@ internal sealed class Writer(DbConnection connection, DbTransaction transaction)
 
     public Task RollbackAsync() => transaction.RollbackAsync();
 
-    /// <summary>Ignores that the transaction has failed. Every write must fail too. The commit may fail, or commit nothing.</summary>
+    /// <summary>Continues as if the transaction hadn't failed, and asserts that every write fails. The commit can either fail or commit nothing.</summary>
     public async Task GoOnRegardlessAsync(ILockLease lease, string? savepoint = null)
     {
         if (savepoint is not null)

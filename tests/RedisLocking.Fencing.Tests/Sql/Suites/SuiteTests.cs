@@ -1,6 +1,6 @@
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>A new contract runs on every driver, unless it is named here.</summary>
+/// <summary>Ensures that every contract runs on every driver, unless it's listed here as an exception.</summary>
 [Tier.Unit]
 public sealed class SuiteTests
 {
@@ -9,7 +9,8 @@ public sealed class SuiteTests
     [InlineData(typeof(OnMySqlConnector))]
     [InlineData(typeof(OnMySqlData))]
     [InlineData(typeof(OnSqlServer), typeof(MySqlContract), typeof(IdleLimitContract), typeof(SnapshotContract))]
-    [InlineData(typeof(OnSqlite), typeof(MySqlContract), typeof(IdleLimitContract), typeof(SnapshotContract), typeof(ConcurrencyContract), typeof(HistoryContract), typeof(ScopeContract))]
+    [InlineData(typeof(OnSqlite), typeof(MySqlContract), typeof(IdleLimitContract), typeof(SnapshotContract), typeof(ConcurrencyContract),
+        typeof(HistoryContract), typeof(ScopeContract))]
     public void A_suite_lacks_only_the_contracts_that_do_not_apply(Type suite, params Type[] lacking) =>
         suite.Assembly.GetTypes().Where(type => type.Name.EndsWith("Contract", StringComparison.Ordinal))
             .Except(suite.GetNestedTypes().Select(tests => tests.BaseType))

@@ -6,7 +6,7 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 {
     public DbSet<User> Users => Set<User>();
 
-    /// <summary>Returns null if the address is taken.</summary>
+    /// <summary>Registers a user, or returns null if the email address is already registered.</summary>
     public async Task<User?> RegisterAsync(string email)
     {
         if (await Users.AnyAsync(user => user.Email == email))

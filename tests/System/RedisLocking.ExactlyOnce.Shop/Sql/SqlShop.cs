@@ -6,7 +6,8 @@ internal static class SqlShop
 {
     public static void AddSqlShop(this IServiceCollection services, Database database, string connection)
     {
-        services.AddDbContext<ShopDb>((provider, options) => options.Use(database, connection).AddInterceptors(new StopInterceptor(provider.GetRequiredService<RequestStop>())));
+        services.AddDbContext<ShopDb>(
+            (provider, options) => options.Use(database, connection).AddInterceptors(new StopInterceptor(provider.GetRequiredService<RequestStop>())));
         services.AddFencing<ShopDb>();
         services.AddMediatR(mediator => mediator.RegisterServicesFromAssemblyContaining<RegisterUser>()).AddMediatRLocking();
         services.AddControllers();

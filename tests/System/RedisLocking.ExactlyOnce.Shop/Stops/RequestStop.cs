@@ -1,8 +1,8 @@
 namespace RedisLocking.ExactlyOnce.Shop;
 
 /// <summary>
-/// Holds a request at the point that its header names. It creates a file there, and goes on when the file is gone. So the test can release
-/// it while the process is stopped, and the request then races with the signal of its lost lock.
+/// Blocks a request at the point that its header specifies. It creates a file there, and continues when the file is deleted. The test can therefore unblock
+/// it while the process is paused, and the request then races with the notification that its lock is lost.
 /// </summary>
 public sealed class RequestStop
 {

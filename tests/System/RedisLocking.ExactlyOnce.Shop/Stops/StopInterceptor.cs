@@ -3,21 +3,24 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.ExactlyOnce.Shop;
 
-/// <summary>Finds the points in EF Core, so that the handlers are what a user writes.</summary>
+/// <summary>Implements the stop points as EF Core interceptors, so that the handlers contain only ordinary application code.</summary>
 internal sealed class StopInterceptor(RequestStop stop) : DbTransactionInterceptor, ISaveChangesInterceptor
 {
     public override ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
-        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
+        CancellationToken cancellationToken = default) =>
         AtAsync(StopPoint.AfterLock, result);
 
-    public ValueTask<InterceptionResult<int>> SavingChangesAsync(DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+    public ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
         AtAsync(StopPoint.AfterRead, result);
 
     public override ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
         AtAsync(StopPoint.BeforeCommit, result);
 
-    public override Task TransactionCommittedAsync(DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
+    public override Task TransactionCommittedAsync(
+        DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
         stop.AtAsync(StopPoint.AfterCommit);
 
     private async ValueTask<T> AtAsync<T>(StopPoint point, T result)

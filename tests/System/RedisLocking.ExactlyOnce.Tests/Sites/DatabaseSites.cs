@@ -20,7 +20,7 @@ public sealed class MongoSite() : Site(Database.MongoDB)
 
 public sealed class SqliteSite() : Site(Database.Sqlite)
 {
-    // SQLite has no server that could end the transaction. Only the end of the process frees the file.
+    // SQLite has no server that could terminate the transaction. The file stays locked until the process resumes or exits.
     internal override bool IsBlockedByStop(StopPoint point) => point is StopPoint.AfterRead or StopPoint.BeforeCommit;
 
     protected override Task<string> StartDatabaseAsync() => Task.FromResult($"Data Source={Path.Combine(Own(new Folder()).FullName, "shop.db")}");

@@ -7,7 +7,7 @@ internal sealed record Registration(string Route, string Email, Guid Key)
 {
     public static Registration New(string route) => new(route, $"{Guid.NewGuid():N}@example.com", Guid.NewGuid());
 
-    /// <summary>The same address from another client.</summary>
+    /// <summary>Returns a registration of the same email address by another client.</summary>
     public Registration Rival() => this with { Key = Guid.NewGuid() };
 }
 

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ExactlyOnce.Tests.Sites;
 
-/// <summary>The shop as a process, and a client of it.</summary>
+/// <summary>Runs the shop as a separate process, and sends requests to it.</summary>
 internal sealed class ShopServer : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
@@ -15,7 +15,8 @@ internal sealed class ShopServer : IAsyncDisposable
 
     public ShopServer(IEnumerable<string> settings) => Process = ServerProcess.Start(
         _directory,
-        ["dotnet", typeof(User).Assembly.Location, $"--urls={_http.BaseAddress}", "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings]);
+        ["dotnet", typeof(User).Assembly.Location, $"--urls={_http.BaseAddress}", "--Logging:LogLevel:Default=Warning",
+            "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings]);
 
     public ServerProcess Process { get; }
 
@@ -23,19 +24,20 @@ internal sealed class ShopServer : IAsyncDisposable
 
     public async Task StartedAsync()
     {
-        await Eventually.BecomesTrueAsync(() => Process.HasExited || Process.Log.Contains("Application started", StringComparison.Ordinal), "the shop has started", Patience);
+        await Eventually.BecomesTrueAsync(
+            () => Process.HasExited || Process.Log.Contains("Application started", StringComparison.Ordinal), "the shop has started", Patience);
         Process.HasExited.ShouldBeFalse(Process.Log);
     }
 
-    /// <summary>Repeats the request as long as the shop asks for that, as a client must.</summary>
+    /// <summary>Retries the request for as long as the shop returns a retryable status, as a client must.</summary>
     public async Task<Answer> RegisterAsync(Registration registration)
     {
         Answer answer = null!;
-        await Eventually.BecomesTrueAsync(async () => !(answer = await SendAsync(registration)).AsksForRetry, "a registration gets a final answer", Patience);
+        await Eventually.BecomesTrueAsync(async () => !(answer = await SendAsync(registration)).AsksForRetry, "a registration gets a final response", Patience);
         return answer;
     }
 
-    /// <summary>Sends a new registration, and stops the process (SIGSTOP) when it is at the point.</summary>
+    /// <summary>Sends a new registration, and pauses the process with SIGSTOP when the request reaches the stop point.</summary>
     public async Task<(Registration Registration, Task<Answer> Answer)> StopAtAsync(string route, StopPoint point)
     {
         var registration = Registration.New(route);
@@ -45,7 +47,7 @@ internal sealed class ShopServer : IAsyncDisposable
         File.Delete(StopFile);
         return (registration, answer);
 
-        // On a busy machine a request can lose its short lease on the way. Another one then takes its place.
+        // On a busy machine, a request can lose its short lease before it reaches the stop point. A new request then replaces it.
         async Task<bool> HasReachedAsync()
         {
             if (answer.IsCompleted)
@@ -68,7 +70,8 @@ internal sealed class ShopServer : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private string EndOfLog() => string.Join('\n', Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(40));
+    private string EndOfLog() =>
+        string.Join('\n', Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(40));
 
     private async Task<Answer> SendAsync(Registration registration, StopPoint? point = null)
     {
@@ -79,7 +82,8 @@ internal sealed class ShopServer : IAsyncDisposable
 
         using var response = await _http.SendAsync(request);
         if (response.StatusCode is not (HttpStatusCode.Created or HttpStatusCode.BadRequest or HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable))
-            Assert.Fail($"The shop answered {response.StatusCode}. The end of its log:{Environment.NewLine}{EndOfLog()}");
-        return new Answer(response.StatusCode, response.Headers.Location?.OriginalString, response.IsSuccessStatusCode ? await response.Content.ReadFromJsonAsync<User>() : null);
+            Assert.Fail($"The shop returned {response.StatusCode}. The end of its log:{Environment.NewLine}{EndOfLog()}");
+        return new Answer(response.StatusCode, response.Headers.Location?.OriginalString,
+            response.IsSuccessStatusCode ? await response.Content.ReadFromJsonAsync<User>() : null);
     }
 }

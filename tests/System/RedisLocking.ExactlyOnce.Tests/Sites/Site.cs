@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ExactlyOnce.Tests.Sites;
 
-/// <summary>Two servers of the shop, with a Redis and a database of their own. The tests of a class use it one after the other.</summary>
+/// <summary>Runs two instances of the shop with a dedicated Redis server and database. The tests of a class use it sequentially.</summary>
 public abstract class Site(Database database) : IAsyncLifetime
 {
     private readonly Stack<IAsyncDisposable> _owned = new();
@@ -11,7 +11,7 @@ public abstract class Site(Database database) : IAsyncLifetime
     private string[] _settings = [];
     private ShopServer? _victim;
 
-    /// <summary>The server that is never stopped.</summary>
+    /// <summary>Gets the instance that is never paused or killed.</summary>
     internal ShopServer Survivor { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
@@ -28,10 +28,10 @@ public abstract class Site(Database database) : IAsyncLifetime
             await owned.DisposeAsync();
     }
 
-    /// <summary>Whether the transaction of a server that is stopped at this point blocks all writers until the server goes on.</summary>
+    /// <summary>Returns whether the transaction of an instance that is paused at this point blocks all writers until the instance resumes.</summary>
     internal virtual bool IsBlockedByStop(StopPoint point) => false;
 
-    /// <summary>The server to stop. A start is the most expensive step, so only a killed one is replaced.</summary>
+    /// <summary>Returns the instance to pause or kill. Starting an instance is the most expensive step, so only a killed one is replaced.</summary>
     internal async Task<ShopServer> GetVictimAsync()
     {
         if (_victim is null || _victim.Process.HasExited)
@@ -42,9 +42,9 @@ public abstract class Site(Database database) : IAsyncLifetime
 
     internal async Task<bool> HasLocksAsync() => (await _redis.CliAsync("KEYS", "*locks:{*}")).Texts.Any();
 
-    internal Task LocksEndedAsync() => Eventually.BecomesTrueAsync(async () => !await HasLocksAsync(), "all locks have ended");
+    internal Task LocksEndedAsync() => Eventually.BecomesTrueAsync(async () => !await HasLocksAsync(), "all locks have expired or been released");
 
-    /// <summary>Returns the connection string.</summary>
+    /// <summary>Starts the database, and returns its connection string.</summary>
     protected abstract Task<string> StartDatabaseAsync();
 
     protected T Own<T>(T server)

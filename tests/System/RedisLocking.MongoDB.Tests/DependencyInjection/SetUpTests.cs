@@ -31,7 +31,10 @@ public sealed class SetUpTests(MongoFixture mongo)
         var names = await (await database.ListCollectionNamesAsync()).ToListAsync();
         names.ShouldBe(["lock_fence", "lock_fence.transactions", "idempotent_answers", "idempotent_answers.transactions"], ignoreOrder: true);
         foreach (var name in names)
-            (await (await database.GetCollection<BsonDocument>(name).Indexes.ListAsync()).ToListAsync()).ShouldContain(index => index.Contains("expireAfterSeconds"));
+        {
+            (await (await database.GetCollection<BsonDocument>(name).Indexes.ListAsync()).ToListAsync())
+                .ShouldContain(index => index.Contains("expireAfterSeconds"));
+        }
     }
 
     [Fact]
@@ -42,7 +45,7 @@ public sealed class SetUpTests(MongoFixture mongo)
     public async Task A_server_without_transactions_stops_the_start() =>
         (await StartAsync(mongo.NewDatabase(mongo.ConnectToStandalone())).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("--replSet");
 
-    // The driver begins a transaction as long as it has not seen the server.
+    // The driver allows a transaction to start until it has discovered that the server is standalone.
     [Fact]
     public async Task A_guard_on_a_server_without_transactions_names_the_remedy_and_nothing_is_written()
     {

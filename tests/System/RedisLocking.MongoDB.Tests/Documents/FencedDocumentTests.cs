@@ -6,7 +6,7 @@ using RedisLocking.MongoDB.Tests.Servers;
 
 namespace RedisLocking.MongoDB.Tests.Documents;
 
-/// <summary>One document refuses earlier holders, on a server without transactions.</summary>
+/// <summary>Verifies that a single document rejects previous holders, on a MongoDB server without transactions.</summary>
 public sealed class FencedDocumentTests(MongoFixture mongo)
 {
     private static readonly LockName Lock = "product:$1.5";
@@ -63,7 +63,8 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     public async Task Upserts_at_once_make_one_document_that_the_latest_holder_wrote_last()
     {
         var failures = await Task.WhenAll(Enumerable.Range(1, 8).Select(token => Record.ExceptionAsync(() =>
-            _products.UpdateFencedAsync(new TestLease(Lock, token), product => product.Id == 1, Builders<Product>.Update.Set(product => product.Stock, token), Upsert)).AsTask()));
+            _products.UpdateFencedAsync(
+                new TestLease(Lock, token), product => product.Id == 1, Builders<Product>.Update.Set(product => product.Stock, token), Upsert)).AsTask()));
 
         failures.ShouldAllBe(failure => failure == null || failure is LockLostException);
         (await AllAsync()).ShouldBe([new Product(1, 8)]);
@@ -121,7 +122,8 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
         concerns.ShouldBe(["majority", "majority", "majority"]);
     }
 
-    private Task<UpdateResult> SellAsync(ILockLease lease, UpdateOptions? options = null) => _products.UpdateFencedAsync(lease, product => product.Id == 1, Sell, options);
+    private Task<UpdateResult> SellAsync(ILockLease lease, UpdateOptions? options = null) =>
+        _products.UpdateFencedAsync(lease, product => product.Id == 1, Sell, options);
 
     private Task<List<Product>> AllAsync() => _products.Find("{}").ToListAsync();
 

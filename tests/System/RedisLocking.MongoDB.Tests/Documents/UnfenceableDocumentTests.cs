@@ -5,7 +5,7 @@ using RedisLocking.MongoDB.Tests.Servers;
 
 namespace RedisLocking.MongoDB.Tests.Documents;
 
-/// <summary>Filters and classes with which a fence would do harm are refused before anything is written.</summary>
+/// <summary>Verifies that filters and classes for which a fence would be harmful are rejected before anything is written.</summary>
 public sealed class UnfenceableDocumentTests(MongoFixture mongo)
 {
     private readonly IMongoDatabase _database = mongo.NewDatabase();
@@ -34,7 +34,8 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     [Fact]
     public async Task A_class_that_could_not_be_read_afterwards_is_refused()
     {
-        (await Should.ThrowAsync<InvalidOperationException>(() => UpsertAsync<Strict>())).Message.ShouldContain("as Strict. Give that class [BsonIgnoreExtraElements]");
+        (await Should.ThrowAsync<InvalidOperationException>(() => UpsertAsync<Strict>()))
+            .Message.ShouldContain("as Strict. Give that class [BsonIgnoreExtraElements]");
         (await Should.ThrowAsync<InvalidOperationException>(() => UpsertAsync<LenientBase>())).Message.ShouldContain("as StrictChild");
 
         (await _database.GetCollection<BsonDocument>("documents").CountDocumentsAsync("{}")).ShouldBe(0);
@@ -51,7 +52,8 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     }
 
     private Task<UpdateResult> UpsertAsync<T>(string filter = "{ _id: 1 }", long token = 5) =>
-        _database.GetCollection<T>("documents").UpdateFencedAsync(new TestLease("a", token), filter, "{ $set: { Stock: 1 } }", new UpdateOptions { IsUpsert = true });
+        _database.GetCollection<T>("documents")
+            .UpdateFencedAsync(new TestLease("a", token), filter, "{ $set: { Stock: 1 } }", new UpdateOptions { IsUpsert = true });
 
     private sealed record Strict(int Id, int Stock);
 

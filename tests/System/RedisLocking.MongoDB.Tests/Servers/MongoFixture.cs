@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MongoDB.Tests.Servers;
 
-/// <summary>A replica set that checks users, and a standalone server. Each test has a database of its own.</summary>
+/// <summary>Provides a replica set with authentication, and a standalone server. Each test uses a separate database.</summary>
 public sealed class MongoFixture : IAsyncLifetime
 {
     private readonly List<MongoServer> _servers = [];
@@ -16,7 +16,7 @@ public sealed class MongoFixture : IAsyncLifetime
     private MongoServer _replicaSet = null!;
     private MongoServer _standalone = null!;
 
-    /// <summary>A client of the replica set, whose user may only read and write.</summary>
+    /// <summary>Gets a client for the replica set, whose user can only read and write.</summary>
     public IMongoClient Client { get; private set; } = null!;
 
     public int ReplicaSetPort => _replicaSet.Port;
@@ -35,7 +35,7 @@ public sealed class MongoFixture : IAsyncLifetime
 
     public IMongoDatabase NewDatabase(IMongoClient? client = null) => (client ?? Client).GetDatabase($"test{Guid.NewGuid():N}");
 
-    /// <summary>A client with its own connections and sessions, as another process has.</summary>
+    /// <summary>Creates a client with separate connections and sessions, as another process would have.</summary>
     public IMongoClient Connect(string? user = "shop", Action<MongoClientSettings>? configure = null) => Connect(_replicaSet, settings =>
     {
         settings.Credential = user is null ? null : MongoCredential.CreateCredential("admin", user, "password");

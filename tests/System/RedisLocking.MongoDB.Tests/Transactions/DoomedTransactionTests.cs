@@ -7,7 +7,8 @@ namespace RedisLocking.MongoDB.Tests.Transactions;
 /// <summary>After a failed guard the session commits nothing, even if the application swallows the exception.</summary>
 public sealed class DoomedTransactionTests(MongoFixture mongo)
 {
-    public static TheoryData<string, bool> Failures => new MatrixTheoryData<string, bool>(["refused", "lost", "cancelled", "answer refused", "other client"], [false, true]);
+    public static TheoryData<string, bool> Failures =>
+        new MatrixTheoryData<string, bool>(["refused", "lost", "cancelled", "answer refused", "other client"], [false, true]);
 
     [Theory]
     [MemberData(nameof(Failures))]
@@ -64,8 +65,9 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
         await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<TimeoutException>();
         network.AcceptConnections();
 
-        // The client needs a moment to find the server again.
-        await Eventually.BecomesTrueAsync(async () => await Record.ExceptionAsync(() => shop.RecordAsync(session, 5)) is MongoCommandException, "the server refuses the write");
+        // The client needs some time to rediscover the server.
+        await Eventually.BecomesTrueAsync(
+            async () => await Record.ExceptionAsync(() => shop.RecordAsync(session, 5)) is MongoCommandException, "the server rejects the write");
         await session.CommitTransactionAsync().ShouldThrowAsync<Exception>();
         (await direct.TokensAsync()).ShouldBe([6]);
     }
@@ -82,8 +84,10 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
     {
         "refused" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<LockLostException>(),
         "lost" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
-        "cancelled" => Assert.ThrowsAnyAsync<OperationCanceledException>(() => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7), new CancellationToken(canceled: true))),
-        "answer refused" => shop.Answers.KeepAsync(session, new(Shop.Order, new(5), new byte[] { 1 }, new byte[] { 2 }, TimeSpan.FromDays(1))).ShouldThrowAsync<LockLostException>(),
+        "cancelled" => Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7), new CancellationToken(canceled: true))),
+        "answer refused" => shop.Answers.KeepAsync(session, new(Shop.Order, new(5), new byte[] { 1 }, new byte[] { 2 }, TimeSpan.FromDays(1)))
+            .ShouldThrowAsync<LockLostException>(),
         _ => shop.Through(mongo.Connect()).Fence.GuardAsync(session, new TestLease(Shop.Order, 7)).ShouldThrowAsync<ArgumentException>(),
     };
 }

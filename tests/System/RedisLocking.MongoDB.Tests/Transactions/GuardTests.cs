@@ -56,7 +56,7 @@ public sealed class GuardTests(MongoFixture mongo)
         (await shop.TokensAsync()).ShouldBe([1, 6]);
     }
 
-    // The guard of a lease that has written before stores the same token, and must still hold the document.
+    // The guard of a lease that has already written stores the same token, but must still lock the document.
     [Fact]
     public async Task Two_transactions_of_one_lease_do_not_overlap_and_do_not_abort_each_other()
     {
@@ -133,7 +133,8 @@ public sealed class GuardTests(MongoFixture mongo)
         var shop = await Shop.CreateAsync(mongo);
         using var session = await mongo.Client.StartSessionAsync();
 
-        (await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("WithTransactionAsync");
+        (await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<ArgumentException>())
+            .Message.ShouldContain("WithTransactionAsync");
     }
 
     [Theory]

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MongoDB.Tests.Transactions;
 
-/// <summary>An answer and its data exist together or not at all, and the latest request decides.</summary>
+/// <summary>Verifies that a response and its data are committed atomically, and that the newest request takes precedence.</summary>
 public sealed class MongoAnswerStoreTests(MongoFixture mongo)
 {
     private static readonly LockName Name = "$idempotency:a";
@@ -77,7 +77,7 @@ public sealed class MongoAnswerStoreTests(MongoFixture mongo)
         var (answers, records) = (new MongoAnswerStore(database, "answers"), database.GetCollection<BsonDocument>("answers"));
         await answers.KeepAsync(new(Name, new(5), Request, Answer, TimeSpan.FromMilliseconds(1)));
 
-        await Eventually.BecomesTrueAsync(async () => await answers.FindAsync(Name) is null, "the record has ended");
+        await Eventually.BecomesTrueAsync(async () => await answers.FindAsync(Name) is null, "the record has expired");
         ShouldBe(await answers.BeginAsync(Name, new(6), OtherRequest, TimeSpan.FromMilliseconds(1)), 6, OtherRequest, answer: null);
         await answers.BeginAsync("lasting", new(6), Request, Day);
         await answers.EnsureCollectionsAsync();

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MongoDB.Tests.Transactions;
 
-/// <summary>An open transaction that nothing continues stands for a paused or dead holder. The server of the tests would keep it for an hour.</summary>
+/// <summary>Simulates a paused or crashed holder with an abandoned open transaction. The test server would leave it open for an hour.</summary>
 public sealed class PausedHolderTests(MongoFixture mongo)
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MongoDB.Tests.Transactions;
 
-/// <summary>A database with a fence and an answer store. Each transaction records the token under which it writes.</summary>
+/// <summary>Represents a database with a fence and a response store. Each transaction records the token under which it writes.</summary>
 internal sealed class Shop(IMongoDatabase database)
 {
     public static readonly LockName Order = "order:42";
@@ -25,7 +25,7 @@ internal sealed class Shop(IMongoDatabase database)
         return shop;
     }
 
-    /// <summary>The same database, as another client sees it.</summary>
+    /// <summary>Returns the same database, accessed through another client.</summary>
     public Shop Through(IMongoClient client) => new(client.GetDatabase(database.DatabaseNamespace.DatabaseName));
 
     public async Task<IClientSessionHandle> BeginAsync()
