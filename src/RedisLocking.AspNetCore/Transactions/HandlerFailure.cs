@@ -15,8 +15,8 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
 
     public static bool HasHappened(HttpContext context) => context.Items.Remove(Filter);
 
-    public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next) =>
-        Note(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+    // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
+    public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next) => RecordOutcomeAsync(context.HttpContext, next());
 
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
 
@@ -24,6 +24,12 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
         Note(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
 
     public void OnException(ExceptionContext context) => Note(context.HttpContext, context.Exception);
+
+    private static async Task RecordOutcomeAsync(HttpContext context, Task<ActionExecutedContext> action)
+    {
+        var executed = await action.ConfigureAwait(false);
+        Note(context, executed.Exception);
+    }
 
     private static void Note(HttpContext context, Exception? failure)
     {
